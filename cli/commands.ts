@@ -312,12 +312,15 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
     },
   },
   doctor: entry("Diagnose network problems between nodes", async () => (await import("./doctor.ts")).doctor),
+  login: entry("Sign in to a swarm with OpenID Connect", async () => (await import("./login/login.ts")).login),
+  logout: entry("End the session of 'skein login'", async () => (await import("./login/login.ts")).logout),
   audit: entry("Show the audit log", async () => (await import("./audit.ts")).audit),
   access: {
     summary: "Manage remote access and permissions",
     commands: {
       grant: entry("Grant a user remote access to the swarm", async () => (await import("./access/grant.ts")).grant),
       ls: entry("List access grants", async () => (await import("./access/list.ts")).list, ["list"]),
+      oidc: entry("Set or show the OpenID Connect provider", async () => (await import("./access/oidc.ts")).oidc),
       revoke: entry("Revoke access from one or more users", async () => (await import("./access/revoke.ts")).revoke, [
         "rm",
         "remove",

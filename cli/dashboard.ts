@@ -1,4 +1,3 @@
-import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { getErrorMessage } from "../base/error.ts";
@@ -8,6 +7,7 @@ import { buildFromSource, isBuildOutdated } from "../dashboard/server/source-bui
 import { findUiDirectory } from "../dashboard/server/static-files.ts";
 import { type Context, command } from "./command.ts";
 import { boolFlag } from "./flag.ts";
+import { openBrowser } from "./open-browser.ts";
 
 export const dashboard = command({
   usage: "dashboard [OPTIONS]",
@@ -57,15 +57,4 @@ async function rebuildDashboardIfNeeded({ terminal, signal }: Pick<Context, "ter
     if (findUiDirectory() === undefined) throw new CliError(message);
     terminal.warn(`Warning: ${message}\nThe previous build is served instead.\n`);
   }
-}
-
-/**
- * Tries to open the link in a browser. Failures are ignored, because the user can open the printed link manually or
- * through a tunnel.
- */
-function openBrowser(link: string): void {
-  const program = process.platform === "darwin" ? "open" : "xdg-open";
-  const browser = spawn(program, [link], { stdio: "ignore", detached: true });
-  browser.on("error", () => undefined);
-  browser.unref();
 }

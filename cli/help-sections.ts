@@ -5,7 +5,7 @@ const sections: readonly (readonly [title: string, names: readonly string[]])[] 
   ["Applications", ["stack", "service", "image", "network", "route", "ingress", "top", "port-forward", "dashboard"]],
   ["Data", ["volume", "backup", "secret", "config"]],
   ["Servers", ["machine", "node", "swarm", "doctor", "alert", "takeover", "info"]],
-  ["Access", ["access", "audit", "context"]],
+  ["Access", ["login", "logout", "access", "audit", "context"]],
 ];
 
 /** Formats the command list of `skein --help`. A command that is in no section is listed under "Other commands". */

@@ -9,6 +9,7 @@ import {
   grantWithContextOnStdout,
   loadCaCertificate,
 } from "./grant-certificate.ts";
+import { claimFlags, grantClaims } from "./grant-claims.ts";
 import { grantToken } from "./grant-token.ts";
 import { formatPermissions, parsePermissions, permissionFlags } from "./permissions.ts";
 import { findRemoteHosts, parseRemoteHost } from "./remote-host.ts";
@@ -23,6 +24,7 @@ const host: Flag<string | undefined> = {
 
 const flags = {
   ...permissionFlags,
+  ...claimFlags,
   output: stringFlag("Output directory for ca.pem, cert.pem and key.pem (default ./NAME)", "o"),
   context: stringFlag("Write an archive for 'docker context import' to this file instead (\"-\" for stdout)"),
   token: boolFlag("Print a bearer token instead, for clients that do not support client certificates"),
@@ -36,7 +38,7 @@ export const grant = command({
   about:
     "Create a client certificate or token that gives docker, skein and other Docker API clients remote access to this " +
     "swarm. The private key is generated locally, and managers store only a hash. Granting access to the same name again " +
-    "replaces the previous grant.\n" +
+    "replaces the previous grant. With --claim, no credential is created, and people or pipelines use 'skein login'.\n" +
     "The view role can read everything except secrets, config contents and environment variable values. The deploy role " +
     "can also change services, networks, secrets and configs. The admin role is equivalent to root on a manager.",
   examples: [
@@ -48,6 +50,10 @@ export const grant = command({
       "ssh root@m1 skein access grant alice --role view --context - | docker context import skein -",
       "Run this on alice's computer to grant access and import the Docker context",
     ],
+    [
+      "skein access grant ci --role deploy --stack shop --issuer github --claim repository=acme/shop --claim ref=refs/heads/main",
+      "Let the workflows of one branch deploy without a stored token",
+    ],
   ],
   next: "run 'skein access ls' to list grants, or 'skein access revoke NAME' to revoke access",
   flags,
@@ -55,7 +61,8 @@ export const grant = command({
   run: async (context, values, [name = ""]) => {
     checkFlags(context, values, name);
     const request = await buildGrantRequest(context, values, name);
-    if (values.token === true) await grantToken(context, request);
+    if (values.claim.length > 0) await grantClaims(context, request, values);
+    else if (values.token === true) await grantToken(context, request);
     else {
       const ca = await loadCaCertificate(context, values.ca);
       if (values.context === "-") await grantWithContextOnStdout(context, request, ca);
@@ -69,12 +76,15 @@ export const grant = command({
 function checkFlags({ terminal }: Context, values: FlagValues<typeof flags>, name: string): void {
   const problem = validateCallerName(name);
   if (problem !== undefined) throw new CliError(problem, 125);
-  const { token, context, output, ca } = values;
-  const input = { "--token": token || undefined, "--context": context, "--output": output };
+  const { token, context, output, ca, claim, issuer } = values;
+  if (issuer === "") throw new CliError('invalid --issuer: specify "github", "gitlab" or an issuer URL', 125);
+  if (issuer !== undefined && claim.length === 0)
+    throw new CliError("--issuer needs a --claim that identifies your repository, such as repository=acme/shop", 125);
+  const input = { "--claim": claim[0], "--token": token || undefined, "--context": context, "--output": output };
   const [first, second] = Object.entries(input).flatMap(([flag, value]) => (value === undefined ? [] : [flag]));
   if (second !== undefined) throw new CliError(`conflicting options: cannot specify both ${first} and ${second}`, 125);
-  if (token === true && ca !== undefined)
-    throw new CliError("conflicting options: cannot specify both --ca and --token", 125);
+  if ((first === "--token" || first === "--claim") && ca !== undefined)
+    throw new CliError(`conflicting options: cannot specify both --ca and ${first}`, 125);
   if (context === "-" && terminal.isInteractive)
     throw new CliError("cannot write the context archive to a terminal: pipe it to 'docker context import'", 125);
 }

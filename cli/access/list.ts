@@ -1,6 +1,7 @@
 import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { compareNatural } from "../../client/text/strings.ts";
 import type { Grant } from "../../model/api/responses.ts";
+import { formatClaims } from "../../model/cluster/oidc.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { formatFlag, type Listing, printList } from "../template/list.ts";
@@ -17,10 +18,12 @@ export const list = command({
   flags: {
     format: formatFlag("{{.Name}}"),
     quiet: boolFlag("Only display IDs", "q"),
+    sessions: boolFlag("List the sessions of people and pipelines that have signed in"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, now }, values) => {
-    printList(terminal, buildGrantListing(await api.get<readonly Grant[]>("/skein/v1/access"), now()), values);
+    const grants = await api.get<readonly Grant[]>("/skein/v1/access", { sessions: values.sessions ? "1" : undefined });
+    printList(terminal, buildGrantListing(grants, now()), values);
     return 0;
   },
 });
@@ -41,7 +44,7 @@ function buildGrantListing(grants: readonly Grant[], now: number): Listing {
       .toSorted((left, right) => compareNatural(left.Name, right.Name))
       .map((grant) => ({
         CreatedAt: `${formatApproximateDuration(now - Date.parse(grant.CreatedAt))} ago`,
-        Credential: grant.Credential,
+        Credential: [grant.Credential, ...formatClaims(grant.Claims ?? {})].join(" "),
         ExpiresAt: formatExpiry(grant, now),
         ID: grant.ID,
         Name: grant.Name,

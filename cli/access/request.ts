@@ -1,5 +1,5 @@
 import { indentContinuationLines } from "../../client/text/escape.ts";
-import type { CredentialKind, ServiceCreateResponse } from "../../model/api/responses.ts";
+import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
 import type { Permissions } from "./permissions.ts";
 
@@ -22,7 +22,9 @@ export interface GrantRequest {
 export async function submitGrant(
   { api, terminal }: Context,
   { name, permissions }: GrantRequest,
-  credential: { readonly Kind: CredentialKind; readonly Digest: string },
+  credential:
+    | { readonly Kind: "certificate" | "token"; readonly Digest: string }
+    | { readonly Kind: "oidc"; readonly Claims: Readonly<Record<string, string>>; readonly Issuer: string | undefined },
 ): Promise<void> {
   const body = { Name: name, ...permissions, Credential: credential };
   const { Warnings } = await api.post<ServiceCreateResponse>("/skein/v1/access", { body });

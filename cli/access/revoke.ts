@@ -4,7 +4,9 @@ import { removeEach } from "../for-each-name.ts";
 export const revoke = command({
   usage: "access revoke NAME [NAME...]",
   summary: "Revoke access from one or more users",
-  about: "Revoke access immediately on all managers, and close the user's open log, event and exec streams.",
+  about:
+    "Revoke access immediately on all managers, and close the user's open log, event and exec streams. Revoking a grant " +
+    "ends its sessions. A name from 'skein access ls --sessions' ends only that user's sessions.",
   examples: [
     ["skein access revoke alice", "Revoke one user's access"],
     ["skein access revoke $(skein access ls -q)", "Revoke all grants"],

@@ -15,6 +15,7 @@ import { readCertificateNotice } from "./certificate-notice.ts";
 import { readSkeinVersion } from "./compat/daemon-version.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { type OutageOptions, OutageTracker } from "./outage.ts";
+import type { Tls } from "./tls.ts";
 
 const maxApiVersion = "1.50";
 
@@ -43,6 +44,8 @@ interface DaemonCapabilities {
 /** The CLI's connection to a daemon, which also supports uploads and raw connections. */
 export interface DaemonApi extends Api {
   readonly endpoint: string;
+  /** Present if the connection uses TLS. */
+  readonly readTls?: () => Tls;
   /** Present if the daemon is reached over SSH. */
   readonly ssh?: { readonly managers: readonly SshAddress[]; readonly contextName?: string };
   /** Returns an HTTP agent that reuses connections. Defined only if opening a connection is expensive. */
@@ -139,6 +142,7 @@ export function createApi(
   };
   return {
     endpoint: endpoint.text,
+    ...(endpoint.kind === "tcp" && endpoint.tls !== undefined && { readTls: endpoint.tls }),
     ...(endpoint.kind === "ssh" && {
       ssh: {
         managers: endpoint.transport.managers,
@@ -169,7 +173,7 @@ export function createApi(
  * instead.
  */
 function isManagerRequest(path: string): boolean {
-  return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/(?:status|restore|reconnect))/.test(path);
+  return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/(?:status|restore|reconnect|login))/.test(path);
 }
 
 /**

@@ -119,7 +119,7 @@ function resolveContextEndpoint(context: string, environment: Environment): Sock
 }
 
 /** Parses unix:///path/to.sock, tcp://host:2375 or http://host:2375. With TLS, the default port is 2376. */
-function parseEndpoint(text: string, isTls: boolean): SocketEndpoint {
+export function parseEndpoint(text: string, isTls: boolean): SocketEndpoint {
   const unixSocketMatch = /^unix:\/\/(.+)$/.exec(text);
   if (unixSocketMatch?.[1] !== undefined) return { kind: "unix", path: unixSocketMatch[1], text };
   const tcp = /^(?:tcp|http):\/\/(\[[^\]]+\]|[^:/]+)(?::(\d+))?\/?$/.exec(text);

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { CliError } from "../../client/error.ts";
+import type { ClientFiles } from "../access/files.ts";
 import { getContextDirectory, managersKey, readContextEndpoint } from "../api/docker-context.ts";
 import { getDockerConfigDirectory, readFileIfExists } from "../api/tls.ts";
 import type { Context } from "../command.ts";
@@ -13,6 +14,8 @@ type JsonObject = Readonly<Record<string, unknown>>;
 
 /** The metadata field that names the previous local context. The docker CLI ignores this field, but preserves it. */
 const localContextKey = "SkeinLocalContext";
+/** The metadata field that marks the contexts of `skein login`. */
+const loginKey = "SkeinLogin";
 
 export function hasContext(name: string, environment: Environment): boolean {
   return existsSync(getMetadataPath(name, environment));
@@ -27,12 +30,7 @@ export function readSshContext(name: string, environment: Environment): readonly
 
 /** Creates an SSH context, or replaces its managers. The docker CLI uses only the first manager. */
 export function writeSshContext(name: string, managers: readonly SshAddress[], environment: Environment): void {
-  // The docker CLI applies the same rule to context names.
-  if (!/^[a-zA-Z0-9][\w.+-]+$/.test(name) || name === "default") {
-    const namingRule =
-      'use two or more letters, digits and "_.+-", starting with a letter or digit. "default" is reserved';
-    throw new CliError(`invalid context name "${name}": ${namingRule}`);
-  }
+  checkContextName(name);
   if (hasContext(name, environment) && !readContextEndpoint(name, environment).host.startsWith("ssh://"))
     throw new CliError(`context "${name}" already exists and does not use SSH: choose another name`);
   // Include the socket path. Without it, the docker CLI would connect to the host's Docker Engine instead of skeind.
@@ -44,6 +42,46 @@ export function writeSshContext(name: string, managers: readonly SshAddress[], e
     Metadata: { Description: "Skein cluster", ...Object(readJson(path)["Metadata"]), [managersKey]: hosts },
     Endpoints: { docker: { Host: hosts[0], SkipTLSVerify: false } },
   });
+}
+
+function checkContextName(name: string): void {
+  // The docker CLI applies the same rule to context names.
+  if (!/^[a-zA-Z0-9][\w.+-]+$/.test(name) || name === "default") {
+    const namingRule =
+      'use two or more letters, digits and "_.+-", starting with a letter or digit. "default" is reserved';
+    throw new CliError(`invalid context name "${name}": ${namingRule}`);
+  }
+}
+
+/** Returns the context that `skein login` has created for this manager, preferably the current context. */
+export function findLoginContext(host: string, environment: Environment): string | undefined {
+  return [readCurrentContextName(environment), ...listContextNames(environment)].find(
+    (name) => isLoginContext(name, environment) && readContextEndpoint(name, environment).host === host,
+  );
+}
+
+/** Throws if a session would overwrite a context with permanent credentials. */
+export function checkLoginContextName(name: string, environment: Environment): void {
+  checkContextName(name);
+  if (hasContext(name, environment) && !isLoginContext(name, environment))
+    throw new CliError(
+      `context "${name}" already exists and was not created by \`skein login\`: choose another --name`,
+    );
+}
+
+export function writeLoginContext(name: string, host: string, files: ClientFiles, environment: Environment): void {
+  const directory = join(getContextDirectory(name, "tls", environment), "docker");
+  for (const [file, content] of Object.entries(files)) replaceFile(join(directory, file), content);
+  const path = getMetadataPath(name, environment);
+  writeJson(path, {
+    Name: name,
+    Metadata: { Description: "Skein session", ...Object(readJson(path)["Metadata"]), [loginKey]: true },
+    Endpoints: { docker: { Host: host, SkipTLSVerify: false } },
+  });
+}
+
+function isLoginContext(name: string, environment: Environment): boolean {
+  return Object(readJson(getMetadataPath(name, environment))["Metadata"])[loginKey] === true;
 }
 
 /**
@@ -124,14 +162,18 @@ function readJson(path: string): JsonObject {
   throw new CliError(`failed to read ${path}: the file is not a JSON object`);
 }
 
-/** Replaces the file atomically. A partial write to config.json could destroy the user's registry credentials. */
 function writeJson(path: string, value: JsonObject): void {
+  replaceFile(path, `${JSON.stringify(value, undefined, "\t")}\n`);
+}
+
+/** Replaces the file atomically. A partial write to config.json could destroy the user's registry credentials. */
+function replaceFile(path: string, content: string): void {
   runFileUpdate(path, () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     const target = existsSync(path) ? realpathSync(path) : path;
     const temporaryPath = `${target}.${process.pid}`;
     try {
-      writeFileSync(temporaryPath, `${JSON.stringify(value, undefined, "\t")}\n`, { mode: 0o600, flush: true });
+      writeFileSync(temporaryPath, content, { mode: 0o600, flush: true });
       renameSync(temporaryPath, target);
     } finally {
       rmSync(temporaryPath, { force: true });

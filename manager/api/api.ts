@@ -82,6 +82,8 @@ export interface Api {
    * canceled when `signal` aborts or the caller stops reading the response body.
    */
   handle(request: ForwardedRequest, signal?: AbortSignal): Promise<ForwardedResponse>;
+  /** Runs a cluster route, which may be internal, on this node or on the leader. The caller's role is not checked. */
+  readonly cluster: (call: Call) => Promise<ApiResponse>;
   /** Cancels all calls and closes all connections. */
   close(): Promise<void>;
 }
@@ -131,6 +133,7 @@ export function createApi(options: ApiOptions): Api {
   });
   return {
     listen: (socket, authenticate = authenticateAsRoot) => server.listen(socket, authenticate),
+    cluster: context.cluster,
     close: () => server.close(),
     handle: (request, signal) => serveForwardedRequest({ node, findRoute: findClusterRoute, log, request, signal }),
   };

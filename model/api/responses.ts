@@ -466,13 +466,16 @@ export interface Grant {
   readonly Stacks?: readonly string[];
   readonly Privileged?: true;
   readonly Credential: CredentialKind;
+  /** `Issuer` and `Claims` are set if `Credential` is "oidc". */
+  readonly Issuer?: string;
+  readonly Claims?: Readonly<Record<string, string>>;
   readonly CreatedAt: string;
   readonly ExpiresAt?: string;
   /** Whether the grant has expired according to the managers' clock. */
   readonly Expired?: true;
 }
 
-export type CredentialKind = "certificate" | "token";
+export type CredentialKind = "certificate" | "token" | "oidc" | "session";
 
 /** `GET /skein/v1/access/whoami`. On the local socket, `Name` is the Unix user and `Credential` is absent. */
 export type Whoami = Pick<Grant, "Name" | "Role" | "Stacks" | "Privileged" | "ExpiresAt"> &

@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { GrantId } from "../../base/id.ts";
 import type { Meta } from "./meta.ts";
+import type { ClaimRule } from "./oidc.ts";
 
 /** Ordered from least to most privileged. Each role includes the permissions of the roles before it. */
 export const accessRoles = ["view", "deploy", "admin"] as const;
@@ -16,7 +17,7 @@ export interface Permissions {
 
 /** The authenticated sender of an API request. */
 export interface Caller extends Permissions {
-  /** The grant's name, or the Unix user on the local socket. */
+  /** The name of the grant or session, or the Unix user on the local socket. */
   readonly name: string;
   /** The origin of the request, such as the client's IP address. */
   readonly from?: string;
@@ -25,6 +26,8 @@ export interface Caller extends Permissions {
    * external CA.
    */
   readonly grantId?: GrantId;
+  /** Set if the caller has signed in. `grantId` is then the grant that the session was started with. */
+  readonly sessionId?: GrantId;
 }
 
 /** Permissions granted to a remote API client. */
@@ -32,11 +35,24 @@ export interface Grant extends Permissions {
   readonly id: GrantId;
   readonly meta: Meta;
   readonly name: string;
-  /** Identifies the caller by certificate public key or by token. Only the hex-encoded SHA-256 digest is stored. */
-  readonly credential: { readonly kind: "key" | "token"; readonly digest: string };
+  /**
+   * Identifies the caller by certificate public key or by token. Only the hex-encoded SHA-256 digest is stored. A grant
+   * of the kind "oidc" has an empty digest, and is used only through its sessions.
+   */
+  readonly credential: { readonly kind: "key" | "token" | "oidc"; readonly digest: string };
+  readonly oidc?: ClaimRule;
+  /** Set if this row is a session: a short-lived copy of a grant, with the name and credential of one user. */
+  readonly session?: { readonly grantId: GrantId };
   readonly expiresAt?: Instant;
   /** The latest grants that this grant has replaced without a loss of permissions. Their unfinished deploys continue. */
   readonly renewedIds?: readonly GrantId[];
+}
+
+/** Requests a session for a user whose claims match the grant. */
+export interface SessionRequest extends Pick<Grant, "name" | "credential"> {
+  readonly grantId: GrantId;
+  /** The `sub` claim, which identifies the user at the issuer. */
+  readonly subject: string;
 }
 
 export function hasRequiredRole(role: AccessRole, required: AccessRole): boolean {

@@ -4,6 +4,7 @@ import type { ClusterEncryption } from "../network/encryption.ts";
 import type { ClockJump } from "./clock-jump.ts";
 import type { Generation, ReplacedManager } from "./generation.ts";
 import type { Labels, Meta } from "./meta.ts";
+import type { OidcProvider } from "./oidc.ts";
 
 /** The singleton object that holds cluster-wide settings and state. */
 export interface Cluster {
@@ -24,6 +25,7 @@ export interface Cluster {
   /** Signs volume marks. Read this field through `getMarkKey`. */
   readonly markKey?: string;
   readonly derivedTokens?: readonly DerivedToken[];
+  readonly oidc?: OidcProvider;
   readonly defaultAddressPool: readonly string[];
   readonly subnetSize: number;
   readonly dataPathPort: number;

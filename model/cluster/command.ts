@@ -12,11 +12,12 @@ import type { ComposeOrigin } from "../service/compose-origin.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "../service/spec.ts";
 import type { PortBinding } from "../task/standalone.ts";
-import type { Caller, Grant } from "./access.ts";
+import type { Caller, Grant, SessionRequest } from "./access.ts";
 import type { DeniedRequest } from "./audit.ts";
 import type { Cluster, SwarmSpec } from "./cluster.ts";
 import type { IdempotencyKey } from "./idempotency.ts";
 import type { Labels } from "./meta.ts";
+import type { OidcProvider } from "./oidc.ts";
 import type { RootChange } from "./root-ca.ts";
 import type { VolumeInventory } from "./volume.ts";
 
@@ -175,6 +176,10 @@ export type CoreCommand =
   /** Creates an access grant, or replaces the existing grant with the same name. */
   | { readonly kind: "putGrant"; readonly grant: Omit<Grant, "id" | "meta"> }
   | { readonly kind: "removeGrant"; readonly id: GrantId }
+  /** Without `provider`, people can no longer sign in. */
+  | { readonly kind: "setOidcProvider"; readonly provider?: OidcProvider }
+  | { readonly kind: "startSession"; readonly session: SessionRequest }
+  | { readonly kind: "endSession"; readonly id: GrantId }
   /** Adds a rejected command and the reason for the rejection to the audit log. Changes nothing else. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
   | { readonly kind: "noteRefusedRequests"; readonly requests: readonly DeniedRequest[] }

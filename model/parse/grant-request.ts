@@ -2,7 +2,9 @@ import { validateCallerName, validateStackName } from "../../base/access-name.ts
 import { type Instant, nanosPerMs } from "../../base/clock.ts";
 import { invalid } from "../../base/error.ts";
 import { type AccessRole, accessRoles, type Grant } from "../cluster/access.ts";
-import { choice, count, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
+import type { OidcProvider } from "../cluster/oidc.ts";
+import { parseClaimRule } from "./claim-rule.ts";
+import { choice, count, type Field, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /**
  * The maximum number of stacks per grant. A long stack list would slow down requests, because the caller's permissions
@@ -18,11 +20,17 @@ interface GrantRequest {
   readonly Privileged?: boolean;
   /** In nanoseconds, like all durations in Docker's API. */
   readonly ExpiresIn?: number;
-  readonly Credential: { readonly Kind?: "certificate" | "token"; readonly Digest: string };
+  readonly Credential: {
+    readonly Kind?: "certificate" | "token" | "oidc";
+    readonly Digest: string;
+    readonly Claims?: Readonly<Record<string, string>>;
+    /** The issuer of a pipeline's ID tokens. */
+    readonly Issuer?: string;
+  };
 }
 
 /** Parses a grant request. Throws BAD_REQUEST for wrong types and INVALID for invalid values. */
-export function parseGrantRequest(json: unknown, now: Instant): Omit<Grant, "id" | "meta"> {
+export function parseGrantRequest(json: unknown, now: Instant, provider?: OidcProvider): Omit<Grant, "id" | "meta"> {
   const { Name, Role, Stacks, Privileged, ExpiresIn, Credential } = readDocument(grantRequest, json);
   const nameError = validateCallerName(Name);
   if (nameError !== undefined) throw invalid(`Name: ${nameError}`);
@@ -32,19 +40,32 @@ export function parseGrantRequest(json: unknown, now: Instant): Omit<Grant, "id"
     throw invalid(
       `Privileged applies only to the deploy role: ${Role === "admin" ? "an admin can always" : "a read-only user cannot"} run privileged services`,
     );
-  if (Credential.Kind === undefined) throw invalid("Credential.Kind: must be 'certificate' or 'token'");
-  if (!/^[0-9a-f]{64}$/.test(Credential.Digest))
-    throw invalid(
-      "Credential.Digest: must be the lowercase hex SHA-256 digest of the public key (SPKI, DER) or the token",
-    );
   return {
     name: Name,
     role: Role,
     ...(Stacks !== undefined && { stacks: [...new Set(Stacks)] }),
     ...(Privileged && { privileged: true }),
     ...(ExpiresIn !== undefined && { expiresAt: now + Math.ceil(ExpiresIn / nanosPerMs) }),
-    credential: { kind: Credential.Kind === "token" ? "token" : "key", digest: Credential.Digest },
+    ...parseCredential(Credential, provider),
   };
+}
+
+function parseCredential(
+  { Kind, Digest, Claims, Issuer }: GrantRequest["Credential"],
+  provider: OidcProvider | undefined,
+): Pick<Grant, "credential" | "oidc"> {
+  if (Kind === undefined) throw invalid("Credential.Kind: must be 'certificate', 'token' or 'oidc'");
+  if (Kind === "oidc") {
+    if (Digest !== "") throw invalid("Credential.Digest: omit this field for the kind 'oidc'");
+    return { credential: { kind: "oidc", digest: "" }, oidc: parseClaimRule(Claims ?? {}, Issuer, provider) };
+  }
+  if (Claims !== undefined || Issuer !== undefined)
+    throw invalid("Credential.Kind: must be 'oidc' if Claims or Issuer is set");
+  if (!/^[0-9a-f]{64}$/.test(Digest))
+    throw invalid(
+      "Credential.Digest: must be the lowercase hex SHA-256 digest of the public key (SPKI, DER) or the token",
+    );
+  return { credential: { kind: Kind === "token" ? "token" : "key", digest: Digest } };
 }
 
 function validateStacks(stacks: readonly string[], role: AccessRole): void {
@@ -55,7 +76,7 @@ function validateStacks(stacks: readonly string[], role: AccessRole): void {
 }
 
 const credential: Field<GrantRequest["Credential"]> = objectSchema<GrantRequest["Credential"]>(
-  { Kind: choice("certificate", "token"), Digest: text },
+  { Kind: choice("certificate", "token", "oidc"), Digest: text, Claims: labels, Issuer: text },
   { defaults: { Digest: "" } },
 );
 

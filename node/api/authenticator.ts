@@ -117,13 +117,17 @@ export class ApiAuthenticator {
   /** Waits until this manager has applied all committed Raft entries, and then looks up the grant. */
   async #lookUpGrant(socket: Socket, credential: Credential): Promise<Caller> {
     const epoch = this.#epoch;
-    const rows = await this.#readCurrentState();
+    const rows = await this.readCurrentState();
     const grant = findGrant(credential, rows.grants());
-    if (grant === undefined)
-      throw unauthenticatedError(`the ${describeCredential(credential)} is invalid or has been revoked`);
+    if (grant === undefined) {
+      const hasSignIn = [...rows.grants()].some(({ oidc }) => oidc !== undefined);
+      const hint = hasSignIn ? `${loginHint}, or ${grantHint}` : grantHint;
+      throw unauthenticatedError(`the ${describeCredential(credential)} is invalid or has been revoked`, hint);
+    }
     const { id, name, role, stacks, privileged, expiresAt } = grant;
     if (this.#isExpired(grant)) {
-      throw unauthenticatedError(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`);
+      const hint = grant.session === undefined ? grantHint : loginHint;
+      throw unauthenticatedError(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`, hint);
     }
     const openConnectionCount = [...this.#sessions.values()].filter((other) => other.grant.id === id).length;
     if (openConnectionCount >= limits.connectionsPerCallerMax && !this.#sessions.has(socket)) {
@@ -132,7 +136,7 @@ export class ApiAuthenticator {
     const caller = {
       name,
       role,
-      grantId: id,
+      ...(grant.session === undefined ? { grantId: id } : { grantId: grant.session.grantId, sessionId: id }),
       ...getClientAddress(socket),
       ...(stacks !== undefined && { stacks }),
       ...(privileged !== undefined && { privileged }),
@@ -142,7 +146,7 @@ export class ApiAuthenticator {
     return caller;
   }
 
-  async #readCurrentState(): Promise<View> {
+  async readCurrentState(): Promise<View> {
     const signal = AbortSignal.timeout(times.requestMs);
     const access = await this.#options.node.access(signal).catch((error: unknown) => {
       throw explainNonManager(error);
@@ -200,7 +204,7 @@ export class ApiAuthenticator {
 }
 
 /** Returns the client's address for the audit log. */
-function getClientAddress({ remoteAddress }: Socket): Pick<Caller, "from"> {
+export function getClientAddress({ remoteAddress }: Socket): Pick<Caller, "from"> {
   return remoteAddress === undefined ? {} : { from: remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, "") };
 }
 
@@ -208,8 +212,10 @@ function describeCredential({ kind }: Credential): string {
   return kind === "key" ? "certificate" : "token";
 }
 
-function unauthenticatedError(reason: string): SkeinError {
-  const hint = "ask a swarm administrator to run `skein access grant`";
+const grantHint = "ask a swarm administrator to run `skein access grant`";
+const loginHint = "run `skein login`";
+
+function unauthenticatedError(reason: string, hint: string = grantHint): SkeinError {
   return new SkeinError("UNAUTHENTICATED", { reason: `authentication failed: ${reason}: ${hint}` });
 }
 

@@ -3,9 +3,11 @@ import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { Api } from "../../manager/api/api.ts";
 import type { CertificateSource } from "../../manager/api/http/tls-server.ts";
+import type { View } from "../../model/cluster/view.ts";
 import type { Logger } from "../log.ts";
 import { ApiAuthenticator, type ApiAuthenticatorOptions } from "./authenticator.ts";
 import { formatHostUrl, isWildcard, type TcpHost } from "./hosts.ts";
+import { createLoginRoutes } from "./login/routes.ts";
 import type { TlsFiles } from "./remote-settings.ts";
 import { ApiCertificate, type ApiCertificateOptions } from "./server-certificate.ts";
 import { readCertificates, readServerCertificate } from "./tls-files.ts";
@@ -14,7 +16,7 @@ export interface RemoteApiOptions extends Pick<ApiCertificateOptions, "listInter
   readonly hosts: readonly TcpHost[];
   readonly tls: TlsFiles | undefined;
   readonly hasDashboard?: boolean | undefined;
-  readonly api: Pick<Api, "listen">;
+  readonly api: Pick<Api, "listen" | "cluster">;
   readonly node: ApiAuthenticatorOptions["node"] & ApiCertificateOptions["node"];
   readonly clock: Clock;
   readonly random: Random;
@@ -28,6 +30,8 @@ export async function serveRemoteApi(options: RemoteApiOptions): Promise<void> {
   const certificate = tls && (await createCertificateSource(tls, options));
   const mountDashboard = hasDashboard ? await loadDashboard() : undefined;
   const authenticator = new ApiAuthenticator({ node, authorities, clock });
+  const readState = (): Promise<View> => authenticator.readCurrentState();
+  const mountLogin = createLoginRoutes({ readState, cluster: api.cluster, clock, log });
   for (const host of hosts) {
     if (tls === undefined)
       log.warn("serving the API without TLS: every user on this host has root access through this address", {
@@ -36,6 +40,7 @@ export async function serveRemoteApi(options: RemoteApiOptions): Promise<void> {
     const socket = { host: host.address, port: host.port, ...(certificate && { certificate }) };
     try {
       const server = await api.listen(socket, (request) => authenticator.authenticate(request));
+      mountLogin(server);
       mountDashboard?.(server);
     } catch (error) {
       throw toListenError(error, host);

@@ -81,6 +81,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /plugins/{}/set
     GET /skein/v1/containers/{}  GET /skein/v1/nodes/{}/logs
     GET /skein/v1/access       POST /skein/v1/access         DELETE /skein/v1/access/{}
+    GET /skein/v1/oidc         POST /skein/v1/oidc           DELETE /skein/v1/oidc
     GET /skein/v1/alerts       POST /skein/v1/alerts         DELETE /skein/v1/alerts/{}
     POST /skein/v1/alerts/{}/test
     GET /skein/v1/ingress      POST /skein/v1/ingress

@@ -40,6 +40,7 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
             () => ({}),
           );
     case "grant":
+      if ("session" in (change.row ?? before ?? {})) return undefined;
       return describeRowChange(
         "grant",
         toRowChange(change, before),

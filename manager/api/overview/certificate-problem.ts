@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
+import { formatClaims } from "../../../model/cluster/oidc.ts";
 import type { View } from "../../../model/cluster/view.ts";
 
 const dayMs = 24 * 3_600_000;
@@ -37,7 +38,7 @@ function checkRootExpiry(certificate: string, now: Instant): readonly Problem[] 
  * meant to be temporary.
  */
 function checkGrantExpiry(
-  { id, name, meta, role, stacks = [], privileged, credential, expiresAt }: Grant,
+  { id, name, meta, role, stacks = [], privileged, credential, oidc, expiresAt }: Grant,
   now: Instant,
 ): readonly Problem[] {
   if (expiresAt === undefined || now >= expiresAt || now < expiresAt - grantExpiryWarningMs) return [];
@@ -48,6 +49,8 @@ function checkGrantExpiry(
     `--role ${role}`,
     ...stacks.map((stack) => `--stack ${stack}`),
     ...(privileged ? ["--privileged"] : []),
+    ...(oidc?.isPipeline ? [`--issuer ${quote(oidc.issuer)}`] : []),
+    ...formatClaims(oidc?.claims ?? {}).map((claim) => `--claim ${quote(claim)}`),
   ];
   return [
     {
@@ -55,11 +58,15 @@ function checkGrantExpiry(
       level: "warning",
       about: { kind: "swarm", id: "", name: "access" },
       title: `Access for ${name} expires on ${formatDate(expiresAt)}`,
-      cause: `the ${isToken ? "token" : "certificate"} was granted for ${days} days`,
+      cause: `the ${oidc ? "role" : isToken ? "token" : "certificate"} was granted for ${days} days`,
       since: expiresAt - grantExpiryWarningMs,
       command: `skein access grant ${name} ${flags.join(" ")} --expires ${days}d${isToken ? " --token" : ""}`,
     },
   ];
+}
+
+function quote(argument: string): string {
+  return /^[\w@:=./-]+$/.test(argument) ? argument : `'${argument.replaceAll("'", "'\\''")}'`;
 }
 
 let expiryCache = { certificate: "", end: Number.POSITIVE_INFINITY };

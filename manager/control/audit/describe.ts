@@ -3,6 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
 import type { Cluster, SwarmSpec } from "../../../model/cluster/cluster.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { formatClaims } from "../../../model/cluster/oidc.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
 import { tolerateInvalidSpec } from "../../../model/compat/services.ts";
 import { encryptionLabels } from "../../../model/network/encryption.ts";
@@ -135,10 +136,11 @@ const settingNames: Readonly<Record<string, string>> = {
   "encryption config": "autolock",
 };
 
-export function describeGrant({ role, stacks = [], privileged }: Omit<Grant, "id" | "meta">): readonly string[] {
+export function describeGrant({ role, stacks = [], privileged, oidc }: Omit<Grant, "id" | "meta">): readonly string[] {
   return [
     `role ${role}`,
     ...(stacks.length === 0 ? [] : [`stacks ${stacks.join(" ")}`]),
     ...(privileged === true ? ["privileged"] : []),
+    ...(oidc === undefined ? [] : [`issuer ${oidc.issuer}`, `claims ${formatClaims(oidc.claims).join(" ")}`]),
   ];
 }

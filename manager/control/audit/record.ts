@@ -28,7 +28,8 @@ export function recordChange(
     after: draft.get(table, id),
   });
   const change = { ...getAuthor(command), ...description, objects: [id, ...getReplacedGrantIds(draft, command)] };
-  if (command.kind === "forwardPort" && wasRecordedRecently(draft, change, context.now)) return;
+  const isRepeatable = command.kind === "forwardPort" || command.kind === "startSession";
+  if (isRepeatable && wasRecordedRecently(draft, change, context.now)) return;
   const rowId = getAuditRowId(draft, context.now);
   const { changes } = draft.get("audit", rowId) ?? { changes: [] };
   draft.put("audit", { id: rowId, meta: newMeta(context.now), changes: [...changes, change] });
@@ -37,8 +38,8 @@ export function recordChange(
 const repeatIntervalMs = 3_600_000;
 
 /**
- * Whether the same action was recorded recently. This check keeps repeated port forwards out of the audit log. A client
- * can open thousands of port-forward connections, and their records would displace all other entries.
+ * Whether the same action was recorded recently. This check keeps repeated port forwards and sign-ins out of the audit
+ * log. A client can request thousands of them, and their records would displace all other entries.
  */
 function wasRecordedRecently(draft: Draft, { by, from, asked, details }: AuditedChange, now: Instant): boolean {
   const isSame = (other: AuditedChange): boolean =>

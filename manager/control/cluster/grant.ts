@@ -7,7 +7,9 @@ import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
+import { requireSessionSupport } from "../compat/old-managers.ts";
 import type { Context } from "../context.ts";
+import { endSessions } from "./session.ts";
 
 /** How long an expired grant is still listed. */
 const expiredRetentionMs = 30 * 24 * 3_600_000;
@@ -18,15 +20,17 @@ const renewedIdsMax = 20;
  * grants that expired long ago.
  */
 export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, context: Context): CommandResult {
+  if (grant.oidc !== undefined) requireSessionSupport(draft);
   for (const { id, expiresAt } of [...draft.grants()])
     if (expiresAt !== undefined && getDeletionTime(draft.cluster(), expiresAt + expiredRetentionMs) <= context.now)
       draft.drop("grant", id);
   const grants = [...draft.grants()];
   const existing = grants.find(({ name }) => name === grant.name);
-  if (existing === undefined && grants.length >= limits.grantsMax)
+  if (existing === undefined && grants.filter(({ session }) => session === undefined).length >= limits.grantsMax)
     throw invalid(`the limit of ${limits.grantsMax} grants has been reached: revoke some with \`skein access revoke\``);
   const other = grants.find(
-    ({ name, credential }) => name !== grant.name && credential.digest === grant.credential.digest,
+    ({ name, credential }) =>
+      name !== grant.name && credential.kind !== "oidc" && credential.digest === grant.credential.digest,
   );
   if (other !== undefined) {
     const credentialKind = other.credential.kind === "key" ? "key" : "token";
@@ -34,20 +38,39 @@ export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, contex
       `Credential.Digest: ${other.name} already uses this ${credentialKind}; create a new ${credentialKind} for ${grant.name}`,
     );
   }
-  if (existing !== undefined) draft.drop("grant", existing.id);
+  if (existing !== undefined) removeGrant(draft, existing.id);
   const id = context.mint<"grant">();
   const isRenewal = existing !== undefined && includesPermissions(grant, existing);
   const renewal = isRenewal && { renewedIds: [...(existing.renewedIds ?? []), existing.id].slice(-renewedIdsMax) };
   draft.put("grant", { ...grant, ...renewal, id, meta: newMeta(context.now) });
-  return { id, warnings: existing === undefined ? [] : [formatReplacedWarning(existing)] };
+  return {
+    id,
+    warnings: [...(existing === undefined ? [] : [formatReplacedWarning(existing)]), ...getBranchWarnings(grant)],
+  };
 }
 
+/** Also ends the sessions of the grant. If `id` is a session, all sessions with the same name end. */
 export function removeGrant(draft: Draft, id: GrantId): CommandResult {
-  draft.drop("grant", requireRow(draft, "grant", id).id);
+  const removed = requireRow(draft, "grant", id);
+  draft.drop("grant", id);
+  endSessions(draft, ({ name, session }) => session?.grantId === id || name === removed.name);
   return done;
 }
 
 function formatReplacedWarning({ name, role, credential }: Grant): string {
+  if (credential.kind === "oidc")
+    return `replaced the existing grant for ${name} (role ${role}); its sessions have ended`;
   const credentialKind = credential.kind === "key" ? "certificate" : "token";
   return `replaced the existing grant for ${name} (role ${role}); the previous ${credentialKind} is no longer valid`;
+}
+
+/** The claims with which GitHub and GitLab limit a grant to some of a repository's pipelines. */
+const pipelineFilter = /^(?:sub|ref|ref_path|ref_protected|workflow_ref|environment|event_name|pipeline_source)$/;
+
+function getBranchWarnings({ name, role, oidc }: Pick<Grant, "name" | "role" | "oidc">): readonly string[] {
+  if (role === "view" || !oidc?.isPipeline || Object.keys(oidc.claims).some((claim) => pipelineFilter.test(claim)))
+    return [];
+  return [
+    `pipelines of every branch can use the grant ${name}: add the claim ref=refs/heads/main (GitHub) or ref_path=refs/heads/main (GitLab)`,
+  ];
 }

@@ -16,8 +16,10 @@ import { addDerivedToken } from "../cluster/join-token.ts";
 import { adoptBackup, resumeSchedules } from "../cluster/restore.ts";
 import { activateUnlockKey } from "../cluster/unlock-keys.ts";
 import type { CoreCommandTable } from "./definition.ts";
+import { signInCommands } from "./sign-in.ts";
 
 export const clusterCommands = {
+  ...signInCommands,
   updateCluster: {
     routes: [{ method: "POST", path: "/swarm/update", role: "admin", handle: updateSwarm, replay: respondOk }],
     access: "admin",
@@ -87,7 +89,7 @@ export const clusterCommands = {
         method: "POST",
         path: "/skein/v1/access",
         role: "admin",
-        parse: (call, rows) => ({ grant: parseGrantRequest(readJson(call), rows.now()) }),
+        parse: (call, rows) => ({ grant: parseGrantRequest(readJson(call), rows.now(), rows.view().cluster()?.oidc) }),
         respond: respondCreated,
       },
     ],

@@ -74,7 +74,7 @@ export class RemoteEndpoint {
       return server;
     };
     const host = { kind: "tcp", address, port: requestedPort } as const;
-    await serveRemoteApi({ hosts: [host], tls, api: { listen }, node, clock, random: realRandom, log });
+    await serveRemoteApi({ hosts: [host], tls, api: { ...base.api, listen }, node, clock, random: realRandom, log });
     return await port;
   }
 

@@ -34,6 +34,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/status": () => ["/skein/v1/status"],
   "/skein/v1/audit": () => ["/skein/v1/audit", "/skein/v1/audit?since=1&by=root"],
   "/skein/v1/access": () => ["/skein/v1/access"],
+  "/skein/v1/oidc": () => ["/skein/v1/oidc"],
   "/skein/v1/alerts": () => ["/skein/v1/alerts"],
   "/skein/v1/ingress": () => ["/skein/v1/ingress"],
   "/skein/v1/ingress/ca": () => ["/skein/v1/ingress/ca"],

@@ -1,3 +1,4 @@
+import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
@@ -8,6 +9,7 @@ import type { TestCluster, TestNode } from "./cluster.ts";
 
 export interface TcpApi {
   readonly port: number;
+  readonly server: Server;
   close(): Promise<void>;
 }
 
@@ -19,13 +21,15 @@ export async function serveOverTcp(
 ): Promise<TcpApi> {
   const log = createLogger({ level: "debug", now: realClock.now, print: (line) => cluster.note(line.trim()) });
   const api = createApi({ node, engineSocket, version: "test", log, clock: realClock });
-  const { promise: port, resolve } = Promise.withResolvers<number>();
+  const { promise: listening, resolve } = Promise.withResolvers<Server>();
   const listen: Api["listen"] = async (socket, callerOf) => {
     const server = await api.listen(socket, callerOf);
-    resolve((server.address() as AddressInfo).port); // The cast is safe, because the server listens on TCP.
+    resolve(server);
     return server;
   };
   const hosts = [{ kind: "tcp", address: "127.0.0.1", port: 0 }] as const;
-  await serveRemoteApi({ hosts, tls, api: { listen }, node, clock: realClock, random: realRandom, log });
-  return { port: await port, close: () => api.close() };
+  await serveRemoteApi({ hosts, tls, api: { ...api, listen }, node, clock: realClock, random: realRandom, log });
+  const server = await listening;
+  const { port } = server.address() as AddressInfo; // The cast is safe, because the server listens on TCP.
+  return { port, server, close: () => api.close() };
 }

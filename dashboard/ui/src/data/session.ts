@@ -1,3 +1,5 @@
+import { loginPath } from "../../../../model/api/login.ts";
+
 /*
  * The localStorage key of the session token. localStorage is private to this origin. A cookie would be sent to every
  * port on the host, including the ports of published services.
@@ -31,6 +33,9 @@ export function signIn(token: string): void {
 }
 
 export function signOut(): void {
+  // Also end the session on the managers. `skein dashboard` uses HTTP, and would end the session of the CLI instead.
+  if (location.protocol === "https:")
+    fetch(`/api${loginPath}`, { method: "DELETE", headers: getAuthHeaders(), keepalive: true }).catch(() => undefined);
   localStorage.removeItem(storageKey);
   location.reload();
 }

@@ -1,6 +1,7 @@
 import { Plus, Users } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { Grant, Whoami } from "../../../../model/api/responses.ts";
+import { formatClaims } from "../../../../model/cluster/oidc.ts";
 import { Action } from "../components/action.tsx";
 import { Badge, CopyButton, DetailList, LoadingOrError, RelativeTime } from "../components/common.tsx";
 import { quoteShellArgument } from "../components/format.ts";
@@ -12,7 +13,7 @@ import { useEvents } from "../data/events.ts";
 import { useRole } from "../data/navigation.ts";
 import { useFetch } from "../data/use-fetch.ts";
 
-const columns = { Name: "2fr", Permissions: "3fr", Credential: "8rem", Expires: "15rem" };
+const columns = { Name: "2fr", Permissions: "3fr", Credential: "3fr", Expires: "15rem" };
 
 const roleDescriptions = {
   view: "Can read services, nodes, logs and metrics, but not secrets, configs or environment values.",
@@ -86,7 +87,9 @@ function Grants({
     <tr key={grant.ID}>
       <th scope="row">{grant.Name}</th>
       <td>{formatPermissions(grant)}</td>
-      <td className="soft">{grant.Credential}</td>
+      <td className="soft" title={grant.Issuer}>
+        {[grant.Credential, ...formatClaims(grant.Claims ?? {})].join(" ")}
+      </td>
       <td className="with-action">
         <Expiry grant={grant} />
         <Action

@@ -1,6 +1,7 @@
 import { type FormEvent, type ReactNode, useState } from "react";
 import { callApi } from "../data/api.ts";
 import { signIn } from "../data/session.ts";
+import { SingleSignOn } from "./single-sign-on.tsx";
 
 /** Whether the page is served by `skein dashboard`, which uses local HTTP and signs users in with a one-time link. */
 const isLocal = location.protocol === "http:";
@@ -22,6 +23,7 @@ export function SignInPage(): ReactNode {
       <h1>
         <img src="/icon.svg" alt="" width="32" height="32" /> Skein
       </h1>
+      {!isLocal && <SingleSignOn />}
       {isLocal ? (
         <p>
           A dashboard link works only in the first browser that opens it. Run <code>skein dashboard</code> to get a new

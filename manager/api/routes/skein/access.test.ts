@@ -63,7 +63,7 @@ test.each([
   [{ Stacks: ["shop,blog"] }, 'Stacks: invalid stack name "shop,blog"'],
   [{ Role: "view", Privileged: true }, "Privileged applies only to the deploy role"],
   [{ ExpiresIn: -1 }, "ExpiresIn must be a whole number, 0 or more"],
-  [{ Credential: undefined }, "Credential.Kind: must be 'certificate' or 'token'"],
+  [{ Credential: undefined }, "Credential.Kind: must be 'certificate', 'token' or 'oidc'"],
   [{ Credential: { Kind: "token", Digest: "skein_secret" } }, "Credential.Digest: must be the lowercase hex SHA-256"],
 ])("rejects an invalid request without changing any grant: %j", async (part, message) => {
   const body = { Name: "alice", Role: "deploy", Credential: credential, ...part };

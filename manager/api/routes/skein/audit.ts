@@ -1,5 +1,6 @@
 import type * as answer from "../../../../model/api/responses.ts";
 import type { AuditBatch, AuditedChange } from "../../../../model/cluster/audit.ts";
+import { matchesAuthor } from "../../../../model/cluster/oidc.ts";
 import type { ReadBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, readRoute } from "../../call.ts";
 import { formatRfc3339 } from "../../convert/meta.ts";
@@ -17,7 +18,7 @@ async function getAudit(manager: ReadBackend, { query }: Call): Promise<ApiRespo
   const batches = [...manager.view().auditBatches()].filter(({ meta }) => meta.updatedAt >= since);
   const newest = batches.sort((left, right) => right.meta.version - left.meta.version);
   const changes = newest.flatMap((batch) => batch.changes.toReversed().map((change) => convertChange(batch, change)));
-  return jsonList(changes, (change) => (by === "" || change.By === by ? change : undefined));
+  return jsonList(changes, (change) => (by === "" || matchesAuthor(change.By, by) ? change : undefined));
 }
 
 function convertChange(

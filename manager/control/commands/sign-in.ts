@@ -1,0 +1,74 @@
+import { asId, type GrantId } from "../../../base/id.ts";
+import type { SessionRequest } from "../../../model/cluster/access.ts";
+import { parseProviderRequest } from "../../../model/parse/oidc-request.ts";
+import type { ManagerBackend } from "../../api/backend.ts";
+import type { ApiResponse, Call } from "../../api/call.ts";
+import { getIdParameter, respondCreated, respondNoContent, respondWithWarningList } from "../../api/command-route.ts";
+import { readJson } from "../../api/http/body.ts";
+import { done } from "../check.ts";
+import { endSessions, setOidcProvider, startSession } from "../cluster/session.ts";
+import type { CoreCommandTable } from "./definition.ts";
+
+/* The routes for sessions are internal: a manager calls them after it has verified the user (node/api/login/). */
+
+export const signInCommands = {
+  setOidcProvider: {
+    routes: [
+      { method: "POST", path: "/skein/v1/oidc", role: "admin", handle: putProvider, replay: respondWithWarningList },
+      { method: "DELETE", path: "/skein/v1/oidc", role: "admin", parse: () => ({}), respond: respondWithWarningList },
+    ],
+    access: "admin",
+    audit: {
+      table: "cluster",
+      action: "access oidc",
+      getSubject: ({ provider }) => provider?.issuer ?? "--disable",
+      getDetails: ({ provider }) => (provider === undefined ? [] : [`client ${provider.clientId}`]),
+    },
+    apply: (draft, { provider }) => setOidcProvider(draft, provider),
+  },
+  startSession: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/sessions",
+        role: "admin",
+        isInternal: true,
+        parse: (call) => ({ session: readJson(call) as SessionRequest }), // The cast is safe because a manager wrote the body.
+        respond: respondCreated,
+      },
+    ],
+    access: "admin",
+    audit: {
+      table: "grant",
+      action: "login",
+      getSubject: () => "",
+      getDetails: ({ session }) => [`subject ${session.subject}`],
+    },
+    apply: (draft, { session }, context) => startSession(draft, session, context),
+  },
+  endSession: {
+    routes: [
+      {
+        method: "DELETE",
+        path: "/skein/v1/sessions/:id",
+        role: "admin",
+        isInternal: true,
+        parse: (call): { id: GrantId } => ({ id: asId(getIdParameter(call)) }),
+        respond: respondNoContent,
+      },
+    ],
+    access: "admin",
+    audit: "none",
+    apply: (draft, command) => {
+      endSessions(draft, ({ id }) => id === command.id);
+      return done;
+    },
+  },
+} satisfies Partial<CoreCommandTable>;
+
+async function putProvider(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const requested = parseProviderRequest(readJson(call));
+  const { resolveProvider } = await import("../../api/oidc/provider-client.ts");
+  const provider = await resolveProvider(requested);
+  return respondWithWarningList(await manager.submit({ kind: "setOidcProvider", provider }, call.signal));
+}

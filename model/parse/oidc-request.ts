@@ -1,0 +1,66 @@
+import { nanosPerMs } from "../../base/clock.ts";
+import { invalid } from "../../base/error.ts";
+import type { AuthorizationResponse, LoginRequest } from "../api/login.ts";
+import type { OidcProvider } from "../cluster/oidc.ts";
+import { parseIssuer } from "./claim-rule.ts";
+import { boundedString, choice, count, list, objectSchema, readDocument, text } from "./schema.ts";
+
+const hourMs = 3_600_000;
+
+/** The body of `POST /skein/v1/oidc`. */
+interface ProviderRequest {
+  readonly Issuer: string;
+  readonly ClientID: string;
+  readonly ClientSecret?: string;
+  readonly Scopes?: readonly string[];
+  /** In nanoseconds. */
+  readonly SessionLifetime?: number;
+}
+
+const providerRequest = objectSchema<ProviderRequest>(
+  { Issuer: text, ClientID: text, ClientSecret: text, Scopes: list(text, 20), SessionLifetime: count },
+  { defaults: { Issuer: "", ClientID: "" } },
+);
+
+/** `scopes` is empty if the request leaves the choice to the managers. */
+export function parseProviderRequest(json: unknown): OidcProvider {
+  const { Issuer, ClientID, ClientSecret, Scopes = [], SessionLifetime } = readDocument(providerRequest, json);
+  const issuer = parseIssuer("Issuer", Issuer);
+  if (!/^[ -~]{1,500}$/.test(ClientID)) throw invalid("ClientID: specify the client ID that the provider has issued");
+  if (!Scopes.every((scope) => /^[!#-[\]-~]{1,200}$/.test(scope)))
+    throw invalid("Scopes: each scope must be a single word, such as groups");
+  const sessionMs = SessionLifetime === undefined ? 8 * hourMs : Math.ceil(SessionLifetime / nanosPerMs);
+  if (sessionMs < 60_000 || sessionMs > 24 * hourMs) throw invalid("SessionLifetime: must be between 1m and 24h");
+  const secret = ClientSecret !== undefined && { clientSecret: ClientSecret };
+  return { issuer, clientId: ClientID, ...secret, scopes: Scopes, sessionMs };
+}
+
+const longText = boundedString(32_768);
+
+const loginRequest = objectSchema<LoginRequest>(
+  {
+    Credential: objectSchema<LoginRequest["Credential"]>(
+      { Kind: choice("certificate", "token"), Digest: text },
+      { defaults: { Kind: "token", Digest: "" } },
+    ),
+    Grant: text,
+    IDToken: longText,
+    Authorization: objectSchema<AuthorizationResponse>(
+      { URL: longText, State: text, Nonce: text, CodeVerifier: text },
+      { defaults: { URL: "", State: "", Nonce: "", CodeVerifier: "" } },
+    ),
+  },
+  { defaults: { Credential: { Kind: "token", Digest: "" } } },
+);
+
+export function parseLoginRequest(json: unknown): LoginRequest {
+  const request = readDocument(loginRequest, json);
+  const { Credential, IDToken, Authorization } = request;
+  if (!/^[0-9a-f]{64}$/.test(Credential.Digest))
+    throw invalid("Credential.Digest: must be the lowercase hex SHA-256 digest of a new public key or token");
+  if ((IDToken === undefined) === (Authorization === undefined))
+    throw invalid("specify either IDToken or Authorization");
+  if (Authorization !== undefined && (Object.values(Authorization).includes("") || !URL.canParse(Authorization.URL)))
+    throw invalid("Authorization: specify the URL of the redirect, and the State, Nonce and CodeVerifier");
+  return request;
+}

@@ -1,0 +1,86 @@
+import { rmSync } from "node:fs";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { addDashboard } from "../../../../dashboard/server/remote.ts";
+import { startBrowser } from "../../../../dashboard/ui/test/browser.ts";
+import { buildUi } from "../../../../dashboard/ui/test/memory-cluster.ts";
+import { SignInFixture } from "./fixture.ts";
+
+/* Signs in to the dashboard and the CLI with Chromium, at a real OpenID Connect provider. */
+
+let swarm: SignInFixture;
+let browser: Browser;
+let pages: string;
+beforeAll(async () => {
+  pages = await buildUi();
+  [swarm, browser] = await Promise.all([SignInFixture.start(1), startBrowser()]);
+  addDashboard(swarm.api.server, pages);
+  await swarm.mustAdmin(`access oidc --issuer ${swarm.provider.issuer} --client-id skein`);
+  await swarm.mustAdmin("access grant developers --role deploy --stack shop --claim groups=developers");
+}, 240_000);
+afterAll(async () => {
+  await browser.close();
+  await swarm.stop();
+  rmSync(pages, { recursive: true });
+});
+
+async function open(url: string): Promise<Page> {
+  const page = await browser.newPage({ ignoreHTTPSErrors: true });
+  onTestFinished(() => page.close());
+  await page.goto(url);
+  return page;
+}
+
+async function signInAtProvider(page: Page, user: string): Promise<void> {
+  await page.getByLabel("User").fill(user);
+  await page.getByRole("button", { name: "Continue" }).click();
+}
+
+async function signInToDashboard(user: string): Promise<Page> {
+  const page = await open(`${swarm.origin}/access`);
+  await page.getByRole("button", { name: "Sign in with 127.0.0.1" }).click();
+  await signInAtProvider(page, user);
+  return page;
+}
+
+const listSessions = (): Promise<string> => swarm.mustAdmin("access ls --sessions --format {{.Name}}");
+
+test("returns to the requested page, and ends the session on sign-out", async () => {
+  const page = await signInToDashboard("alice");
+  await page.getByText("Signed in as developers:alice@example.com").waitFor();
+  expect(page.url()).toBe(`${swarm.origin}/access`);
+  await page.screenshot({ path: "/tmp/team/scratch-oidc/in.png" });
+  await page.getByRole("button", { name: "Sign out" }).click();
+  await page.getByLabel("Access token").waitFor();
+  await expect.poll(listSessions, { timeout: 20_000 }).toBe("");
+});
+
+test("shows why a user has no access", async () => {
+  const page = await signInToDashboard("bob");
+  expect(await page.getByRole("alert").textContent()).toContain("no grant matches bob@example.com");
+  await page.screenshot({ path: "/tmp/team/scratch-oidc/denied.png" });
+});
+
+test("rejects a redirect that the tab has not requested", async () => {
+  const page = await open(`${swarm.origin}/login/callback?code=1&state=2`);
+  expect(await page.getByRole("alert").textContent()).toContain("not started in this tab");
+});
+
+test("lets the user select a grant, and signs the user out when it is revoked", async () => {
+  await swarm.mustAdmin("access grant staff --role view --claim groups=staff");
+  const page = await signInToDashboard("alice");
+  await page.getByRole("button", { name: "staff" }).click();
+  await page.getByText("Signed in as staff:alice@example.com").waitFor();
+  await swarm.mustAdmin("access revoke staff");
+  await page.getByRole("button", { name: "Sign in with 127.0.0.1" }).waitFor();
+});
+
+test("`skein login` signs in through the browser, and docker uses the session", async () => {
+  const openLink = async (link: string): Promise<void> => {
+    const page = await open(link);
+    await signInAtProvider(page, "alice");
+    await page.getByText("You are signed in to Skein").waitFor();
+  };
+  expect(await swarm.logIn({ openLink })).toMatchObject({ exitCode: 0, stderr: "" });
+  expect(await swarm.docker("service ls")).toMatchObject({ exitCode: 0, stderr: "" });
+});
