@@ -1,5 +1,7 @@
 import type { AuthorizationResponse } from "../model/api/login.ts";
 
+export const loginPath = "/skein/v1/login";
+
 /** The values that tie the provider's response to the client that has started the sign-in. */
 export type AuthorizationChecks = Omit<AuthorizationResponse, "URL">;
 

@@ -1,7 +1,6 @@
 import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { compareNatural } from "../../client/text/strings.ts";
 import type { Grant } from "../../model/api/responses.ts";
-import { formatClaims } from "../../model/cluster/oidc.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { formatFlag, type Listing, printList } from "../template/list.ts";
@@ -44,7 +43,7 @@ function buildGrantListing(grants: readonly Grant[], now: number): Listing {
       .toSorted((left, right) => compareNatural(left.Name, right.Name))
       .map((grant) => ({
         CreatedAt: `${formatApproximateDuration(now - Date.parse(grant.CreatedAt))} ago`,
-        Credential: [grant.Credential, ...formatClaims(grant.Claims ?? {})].join(" "),
+        Credential: [grant.Credential, ...Object.entries(grant.Claims ?? {}).map((claim) => claim.join("="))].join(" "),
         ExpiresAt: formatExpiry(grant, now),
         ID: grant.ID,
         Name: grant.Name,

@@ -93,7 +93,7 @@ function findImplicitContext(environment: Environment, isNode: () => boolean): s
  * Returns whether skeind is installed on this host. Also checks the state directory, because the socket does not exist
  * while skeind is stopped.
  */
-function hasSkeind(): boolean {
+export function hasSkeind(): boolean {
   return existsSync(localSocket) || existsSync("/var/lib/skein");
 }
 

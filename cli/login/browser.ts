@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import { getErrorMessage } from "../../base/error.ts";
-import { createAuthorizationRequest } from "../../client/authorization.ts";
+import { createAuthorizationRequest, loginPath } from "../../client/authorization.ts";
 import { CliError } from "../../client/error.ts";
-import { type AuthorizationEndpoint, type AuthorizationResponse, loginPath } from "../../model/api/login.ts";
+import type { AuthorizationEndpoint, AuthorizationResponse } from "../../model/api/login.ts";
 import type { Context } from "../command.ts";
 import { openBrowser } from "../open-browser.ts";
 

@@ -1,5 +1,6 @@
+import { loginPath } from "../../client/authorization.ts";
 import { CliError } from "../../client/error.ts";
-import { type LoginRequest, loginPath } from "../../model/api/login.ts";
+import type { LoginRequest } from "../../model/api/login.ts";
 import type { Whoami } from "../../model/api/responses.ts";
 import { createClientCertificate } from "../access/certificate.ts";
 import { loadCaCertificate } from "../access/grant-certificate.ts";
@@ -7,7 +8,7 @@ import { formatPermissions } from "../access/permissions.ts";
 import { parseRemoteHost } from "../access/remote-host.ts";
 import { createApi, type DaemonApi } from "../api/client.ts";
 import { readContextEndpoint } from "../api/docker-context.ts";
-import { parseEndpoint } from "../api/endpoint.ts";
+import { hasSkeind, parseEndpoint } from "../api/endpoint.ts";
 import type { Tls } from "../api/tls.ts";
 import { type Context, command } from "../command.ts";
 import { checkLoginContextName, findLoginContext, useContext, writeLoginContext } from "../context/store.ts";
@@ -69,6 +70,7 @@ export const login = command({
     useContext(name, environment);
     terminal.printLine(`${identity.Name} ${formatPermissions(identity)}.`);
     terminal.printLine(`The current context is now "${name}".`);
+    if (hasSkeind()) terminal.printLine(`On a swarm node, skein ignores the current context: use --context ${name}.`);
     for (const variable of ["SKEIN_HOST", "DOCKER_HOST", "DOCKER_CONTEXT", "SKEIN_TOKEN"]) {
       const fix = variable === "SKEIN_TOKEN" ? "unset it" : `unset it, or use --context ${name}`;
       if (environment[variable] && environment[variable] !== name)

@@ -1,7 +1,8 @@
 import { getErrorMessage } from "../../base/error.ts";
 import { getField } from "../../base/json.ts";
+import { loginPath } from "../../client/authorization.ts";
 import { CliError } from "../../client/error.ts";
-import { type LoginOptions, loginPath } from "../../model/api/login.ts";
+import type { LoginOptions } from "../../model/api/login.ts";
 import type { Context } from "../command.ts";
 
 /** Returns the ID token of the CI job, or undefined if a person runs the command. */

@@ -1,7 +1,5 @@
 /* The requests and responses of sign-in with OpenID Connect. */
 
-export const loginPath = "/skein/v1/login";
-
 /** `GET /skein/v1/login`, which needs no credentials. */
 export interface LoginOptions {
   /** The `aud` claim that a pipeline's ID token must have. */

@@ -217,7 +217,9 @@ describe("recipes", () => {
     await lab.hosts.sh("m1", "cat >>/etc/default/skeind; systemctl restart skeind; skein node ls", settings);
     writeFileSync(`${lab.directory}/app/migrations/002-notes.sql`, "alter table orders add note text;");
     const workflow = parse(readFileSync(`${lab.directory}/.github/workflows/deploy.yml`, "utf8"));
-    await lab.run(`token=$(${getRecipe("access grant")}); set -a; . ~/plain.env; SKEIN_CA=$(skein swarm ca)
+    // The lab has no issuer, so a token replaces the session. browser-sign-in.long.ts runs the sign-in step.
+    await lab.run(`token=$(skein access grant ci --role deploy --stack shop --token); set -a; . ~/plain.env
+      skein swarm ca > cluster-ca.pem; skein() { command skein --tlsverify --tlscacert cluster-ca.pem "$@"; }
       SKEIN_TOKEN=$token SKEIN_HOST=tcp://${lab.hosts.plan("m1").address}:2376 GITHUB_SHA=abc123
       ${workflow.jobs.deploy.steps.at(-1).run}`);
     expect(await lab.query("stack history --format '{{.By}} {{.Message}}' shop")).toContain("ci abc123");

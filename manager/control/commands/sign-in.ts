@@ -1,10 +1,8 @@
 import { asId, type GrantId } from "../../../base/id.ts";
 import type { SessionRequest } from "../../../model/cluster/access.ts";
-import { parseProviderRequest } from "../../../model/parse/oidc-request.ts";
-import type { ManagerBackend } from "../../api/backend.ts";
-import type { ApiResponse, Call } from "../../api/call.ts";
 import { getIdParameter, respondCreated, respondNoContent, respondWithWarningList } from "../../api/command-route.ts";
 import { readJson } from "../../api/http/body.ts";
+import { putProvider } from "../../api/routes/skein/oidc.ts";
 import { done } from "../check.ts";
 import { endSessions, setOidcProvider, startSession } from "../cluster/session.ts";
 import type { CoreCommandTable } from "./definition.ts";
@@ -65,10 +63,3 @@ export const signInCommands = {
     },
   },
 } satisfies Partial<CoreCommandTable>;
-
-async function putProvider(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const requested = parseProviderRequest(readJson(call));
-  const { resolveProvider } = await import("../../api/oidc/provider-client.ts");
-  const provider = await resolveProvider(requested);
-  return respondWithWarningList(await manager.submit({ kind: "setOidcProvider", provider }, call.signal));
-}

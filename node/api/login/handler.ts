@@ -9,7 +9,7 @@ import { decodeForwardedCall } from "../../../manager/api/compat/forwarded-call.
 import { pageNotFound } from "../../../manager/api/http/error-response.ts";
 import type { ProviderClient } from "../../../manager/api/oidc/provider-client.ts";
 import { convertLoginOptions } from "../../../manager/api/routes/skein/oidc.ts";
-import { type AuthorizationEndpoint, type LoginRequest, loginPath } from "../../../model/api/login.ts";
+import type { AuthorizationEndpoint, LoginRequest } from "../../../model/api/login.ts";
 import { type Caller, type Grant, includesPermissions, type SessionRequest } from "../../../model/cluster/access.ts";
 import {
   type Claims,
@@ -33,6 +33,7 @@ export interface LoginHandlerOptions {
   readonly log: ApiLog;
 }
 
+const loginPath = "/skein/v1/login";
 const bodyBytesMax = 65_536;
 /** Limits the requests to the provider that anonymous clients can cause. */
 const concurrentLoginsMax = 50;

@@ -1,4 +1,4 @@
-import { loginPath } from "../../../../model/api/login.ts";
+import { loginPath } from "../../../../client/authorization.ts";
 
 /*
  * The localStorage key of the session token. localStorage is private to this origin. A cookie would be sent to every

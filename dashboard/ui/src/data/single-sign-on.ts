@@ -2,8 +2,9 @@ import {
   type AuthorizationChecks,
   createAuthorizationRequest,
   generateSessionToken,
+  loginPath,
 } from "../../../../client/authorization.ts";
-import { type AuthorizationEndpoint, type LoginRequest, loginPath } from "../../../../model/api/login.ts";
+import type { AuthorizationEndpoint, LoginRequest } from "../../../../model/api/login.ts";
 import { callApi } from "./api.ts";
 import { signIn } from "./session.ts";
 

@@ -1,6 +1,7 @@
 import { type ReactNode, useEffect, useState } from "react";
 import { getErrorMessage } from "../../../../base/error.ts";
-import { type LoginOptions, loginPath } from "../../../../model/api/login.ts";
+import { loginPath } from "../../../../client/authorization.ts";
+import type { LoginOptions } from "../../../../model/api/login.ts";
 import { callApi } from "../data/api.ts";
 import { callbackPath, finishSingleSignOn, type SignInFailure, startSingleSignOn } from "../data/single-sign-on.ts";
 

@@ -2,8 +2,11 @@ import { nanosPerMs } from "../../../../base/clock.ts";
 import type { LoginOptions, OidcSettings } from "../../../../model/api/login.ts";
 import { getPipelineAudience } from "../../../../model/cluster/oidc.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import type { ReadBackend } from "../../backend.ts";
-import { type ApiResponse, json } from "../../call.ts";
+import { parseProviderRequest } from "../../../../model/parse/oidc-request.ts";
+import type { ManagerBackend, ReadBackend } from "../../backend.ts";
+import { type ApiResponse, type Call, json } from "../../call.ts";
+import { respondWithWarningList } from "../../command-route.ts";
+import { readJson } from "../../http/body.ts";
 
 export function convertLoginOptions(view: View): LoginOptions {
   const { id = "", oidc } = view.cluster() ?? {};
@@ -15,4 +18,11 @@ export async function getOidcSettings(rows: ReadBackend): Promise<ApiResponse> {
   const oidc = view.cluster()?.oidc;
   const client = oidc && { ClientID: oidc.clientId, Scopes: oidc.scopes, SessionLifetime: oidc.sessionMs * nanosPerMs };
   return json(200, { ...convertLoginOptions(view), ...client } satisfies OidcSettings);
+}
+
+export async function putProvider(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const requested = parseProviderRequest(readJson(call));
+  const { resolveProvider } = await import("../../oidc/provider-client.ts");
+  const provider = await resolveProvider(requested);
+  return respondWithWarningList(await manager.submit({ kind: "setOidcProvider", provider }, call.signal));
 }

@@ -49,7 +49,6 @@ test("returns to the requested page, and ends the session on sign-out", async ()
   const page = await signInToDashboard("alice");
   await page.getByText("Signed in as developers:alice@example.com").waitFor();
   expect(page.url()).toBe(`${swarm.origin}/access`);
-  await page.screenshot({ path: "/tmp/team/scratch-oidc/in.png" });
   await page.getByRole("button", { name: "Sign out" }).click();
   await page.getByLabel("Access token").waitFor();
   await expect.poll(listSessions, { timeout: 20_000 }).toBe("");
@@ -58,7 +57,6 @@ test("returns to the requested page, and ends the session on sign-out", async ()
 test("shows why a user has no access", async () => {
   const page = await signInToDashboard("bob");
   expect(await page.getByRole("alert").textContent()).toContain("no grant matches bob@example.com");
-  await page.screenshot({ path: "/tmp/team/scratch-oidc/denied.png" });
 });
 
 test("rejects a redirect that the tab has not requested", async () => {

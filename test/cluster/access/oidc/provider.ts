@@ -3,8 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { type CryptoKey, exportJWK, generateKeyPair, type JWTPayload, SignJWT } from "jose";
-// @ts-expect-error The package has no type declarations.
-import Provider from "oidc-provider";
+import { Provider } from "oidc-provider";
 
 const accounts: Readonly<Record<string, object>> = {
   alice: { email: "alice@example.com", email_verified: true, groups: ["staff", "developers"] },

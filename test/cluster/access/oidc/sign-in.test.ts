@@ -69,12 +69,12 @@ describe("people", () => {
     const login = await swarm.logIn(as("alice"));
     expect(login).toMatchObject({ exitCode: 0, stderr: "" });
     expect(login.stdout).toContain("developers:alice@example.com has the role deploy in stack shop until");
-    const create = "network create --driver overlay --label com.docker.stack.namespace=";
-    expect(await swarm.docker(`${create}shop shop_front`)).toMatchObject({ exitCode: 0, stderr: "" });
-    expect((await swarm.docker(`${create}blog blog_front`)).exitCode).toBe(1);
+    const create = "service create --detach --no-resolve-image --label com.docker.stack.namespace=";
+    expect(await swarm.docker(`${create}shop --name shop_web busybox`)).toMatchObject({ exitCode: 0, stderr: "" });
+    expect((await swarm.docker(`${create}blog --name blog_web busybox`)).exitCode).toBe(1);
     const audit = await swarm.leader.request("GET", "/skein/v1/audit?by=alice@example.com");
     expect(audit.body.slice(-2)).toMatchObject([
-      { By: "developers:alice@example.com", Asked: "network create shop_front", From: "127.0.0.1" },
+      { By: "developers:alice@example.com", Asked: "service create shop_web", From: "127.0.0.1" },
       { Asked: "login", Details: "subject alice", From: "127.0.0.1" },
     ]);
     const { ExpiresAt } = JSON.parse((await swarm.inSession("access whoami --format json")).stdout);

@@ -12,6 +12,10 @@ jobs:
   deploy:
     # For arm64 servers, use ubuntu-24.04-arm. This runner cannot run their programs during a build.
     runs-on: ubuntu-24.04
+    permissions:
+      contents: read
+      # Lets `skein login` request the ID token that identifies this repository and branch.
+      id-token: write
     defaults:
       run:
         shell: bash
@@ -23,14 +27,16 @@ jobs:
         run: |
           curl -fsSL "$SKEIN_RELEASE_URL/install.sh" | sh
           echo "$HOME/.local/bin" >> "$GITHUB_PATH"
+      - name: Sign in
+        env:
+          MANAGER: ${{ vars.SKEIN_HOST }}
+          SKEIN_CA: ${{ vars.SKEIN_CA }}
+        run: |
+          printf '%s\n' "$SKEIN_CA" > "$RUNNER_TEMP/cluster-ca.pem"
+          skein login --ca "$RUNNER_TEMP/cluster-ca.pem" --grant ci "$MANAGER"
       - name: Build and deploy
         env:
-          SKEIN_HOST: ${{ vars.SKEIN_HOST }}
-          SKEIN_CA: ${{ vars.SKEIN_CA }}
-          SKEIN_TOKEN: ${{ secrets.SKEIN_TOKEN }}
           DB_PASSWORD: ${{ secrets.DB_PASSWORD }}
           SHOP_HOST: ${{ vars.SHOP_HOST }}
           SHOP_TLS: ${{ vars.SHOP_TLS }}
-        run: |
-          printf '%s\n' "$SKEIN_CA" > cluster-ca.pem
-          skein --tlsverify --tlscacert cluster-ca.pem stack deploy --atomic --message "$GITHUB_SHA"
+        run: skein stack deploy --atomic --message "$GITHUB_SHA"
