@@ -1,3 +1,4 @@
+import { assertPresent } from "../../../base/assert.ts";
 import { request } from "node:http";
 import { setTimeout } from "node:timers/promises";
 import { TestCluster, type TestNode } from "../../cluster/harness/cluster.ts";
@@ -66,12 +67,16 @@ export class Leader {
     while ((await this.send(this.#step, "GET", path)).includes(text)) await setTimeout(500);
   }
 
-  /** Waits for the planner's and the controllers' work that follows a request. */
+  /** Waits for the planner's and the controllers' work that follows a request, which ends when the Raft log stops growing. */
   async waitUntilIdle(): Promise<void> {
-    for (let idleChecks = 0; idleChecks < 3; ) {
+    const access = await this.#node?.node.access(new AbortController().signal);
+    const manager = assertPresent(access?.kind === "leader" ? access.manager : undefined, "the leader");
+    const readIndex = (): number => manager.view().index;
+    for (let [index, idleChecks] = [readIndex(), 0]; idleChecks < 3; index = readIndex()) {
       const before = performance.eventLoopUtilization();
       await setTimeout(200);
-      idleChecks = performance.eventLoopUtilization(before).utilization < 0.2 ? idleChecks + 1 : 0;
+      const isIdle = readIndex() === index && performance.eventLoopUtilization(before).utilization < 0.9;
+      idleChecks = isIdle ? idleChecks + 1 : 0;
     }
   }
 }
