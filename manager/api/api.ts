@@ -19,6 +19,7 @@ import { createEngine } from "./engine/engine.ts";
 import { EngineRouter } from "./engine/router.ts";
 import { hasIdempotencyKey, isIdempotent, isRead, withIdempotency } from "./forwarding/idempotency.ts";
 import { writeOnPresumedLeader } from "./forwarding/presumed-leader.ts";
+import { prepareJson } from "./http/body.ts";
 import { pageNotFound, toErrorResponse } from "./http/error-response.ts";
 import { createMatcher, type RouteMatcher } from "./http/match-route.ts";
 import { type ApiSocket, type Authenticator, clientDisconnectedError, createApiServer } from "./http/server.ts";
@@ -106,6 +107,7 @@ export function createApi(options: ApiOptions): Api {
     requireRole(call.caller, (localMatch ?? (await findClusterRoute(call.method, call.path)))?.route, call);
     if (localMatch === undefined) return context.cluster(call);
     const restrictedContext = { ...context, engine: context.engines.getLocalEngine(call.caller) };
+    await prepareJson(call);
     try {
       return (
         (await localMatch.route.handle(restrictedContext, { ...call, params: localMatch.params })) ??
@@ -252,6 +254,7 @@ async function tryClusterRoute({ node, route, call, within }: ClusterRequest): P
   const access = await node.access(within);
   switch (access.kind) {
     case "leader":
+      await prepareJson(call);
       return await ignoreErrors(leaderLossRetryCodes, () => route.handle(access.manager, call));
     case "follower":
       // Do not retry after a NO_LEADER error from `forward`, because `forward` has already waited for a leader.
@@ -321,6 +324,7 @@ async function serveForwardedRequest({
     const route = withIdempotency(withAuthorization(match.route), matchedCall);
     const directResponse = await writeOnPresumedLeader(node, route, matchedCall);
     if (directResponse !== undefined) return directResponse;
+    await prepareJson(matchedCall);
     const access = await node.access(combinedSignal);
     if (access.kind !== "leader") throw new SkeinError("NO_LEADER", {});
     return route.handle(access.manager, matchedCall);

@@ -1,6 +1,7 @@
-import { assertPresent } from "../../../base/assert.ts";
 import { request } from "node:http";
 import { setTimeout } from "node:timers/promises";
+import { assertPresent } from "../../../base/assert.ts";
+import type { State } from "../../../manager/store/state.ts";
 import { TestCluster, type TestNode } from "../../cluster/harness/cluster.ts";
 
 export interface Stall {
@@ -71,7 +72,7 @@ export class Leader {
   async waitUntilIdle(): Promise<void> {
     const access = await this.#node?.node.access(new AbortController().signal);
     const manager = assertPresent(access?.kind === "leader" ? access.manager : undefined, "the leader");
-    const readIndex = (): number => manager.view().index;
+    const readIndex = (): number => (manager.view() as State).index; // The leader's own view is the committed state.
     for (let [index, idleChecks] = [readIndex(), 0]; idleChecks < 3; index = readIndex()) {
       const before = performance.eventLoopUtilization();
       await setTimeout(200);
