@@ -16,7 +16,7 @@ const states: Readonly<Record<VolumeCopy["State"], StateDisplay>> = {
   chosen: { isFollowed: true },
   unconfirmed: { isFollowed: true },
   deleted: { isFollowed: true },
-  outdated: { isFollowed: true, status: "old copy" },
+  outdated: { isFollowed: true, status: "outdated" },
   abandoned: { isFollowed: false, status: "abandoned" },
   old: { isFollowed: false, status: "old copy" },
   reserved: { isFollowed: false, status: "reserved" },

@@ -48,8 +48,9 @@ export const failover = command({
 
 async function takeOver(context: Context, others: readonly ProbedManager[], yes: boolean | undefined): Promise<void> {
   const { api, terminal } = context;
-  for (const { Hostname, Address, IsHostUp } of others) {
+  for (const { Hostname, Address, IsHostUp, IsOutdated } of others) {
     if (!IsHostUp) terminal.printLine(escapeLine(`Manager ${Hostname} does not respond at ${Address}.`));
+    else if (IsOutdated) terminal.printLine(escapeLine(`Manager ${Hostname} has an older cluster state.`));
     else {
       const text = `the host of manager ${Hostname} is running, so its containers may still accept writes. If skeind there is only stopped or locked, start or unlock it instead, which loses no data`;
       terminal.warn(`Warning: ${escapeLine(text)}.\n`);
@@ -86,7 +87,13 @@ async function waitForStandbys(
     const replicas = all.filter(({ IsSourceLost }) => IsSourceLost);
     failure = { failed: nodes.filter(({ Status }) => Status.State === "down"), replicas };
     const needed = [...replaced.map(({ ID }) => ID), ...all.map(({ Target }) => Target?.NodeID)];
-    const awaited = nodes.filter(({ ID, Status }) => needed.includes(ID) && Status.State === "unknown");
+    // The takeover marks these managers as down. Only their return shows whether their data is intact or outdated.
+    const returning = replaced
+      .filter(({ ID, IsResponding }) => IsResponding && all.some(({ Source }) => Source.NodeID === ID))
+      .map(({ ID }) => ID);
+    const awaited = nodes.filter(({ ID, Status: { State } }) =>
+      returning.includes(ID) ? State !== "ready" : needed.includes(ID) && State === "unknown",
+    );
     if (awaited.length === 0) return { done: { result: failure } };
     return { lines: awaited.map(({ ID, Description }) => `Waiting for node ${Description?.Hostname ?? ID}`) };
   };

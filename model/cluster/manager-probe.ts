@@ -13,5 +13,9 @@ export interface ProbedManager {
   readonly Address: string;
   /** Whether the host responds on the manager's port, even if only by refusing the connection. */
   readonly IsHostUp: boolean;
+  /** Set if `skeind` itself responds. It then joins the recovered cluster within seconds. */
+  readonly IsResponding?: boolean;
+  /** Set if the manager has an older log than this manager, for example after a restore of its disk. */
+  readonly IsOutdated?: boolean;
   readonly HasLeader: boolean;
 }

@@ -13,16 +13,18 @@ const probeTimeoutMs = 2_000;
 /** Checks whether the other managers are really gone, before a recovery continues without them. */
 export async function probeManagers(manager: Manager | undefined, signal: AbortSignal): Promise<ManagerProbe> {
   if (manager === undefined) throw new SkeinError("MANAGER_STARTING", {});
-  const { id: ownId, members, leaderAddress } = manager.raft.status();
+  const { id: ownId, members, leaderAddress, conflict } = manager.raft.status();
   const { state } = manager.store;
   const nodes = [...state.nodes()];
   const probe = async (address: string, node: Node | undefined): Promise<ProbedManager> => {
     const settings = { address, credentials: manager.options.trust.channel(), signal, timeoutMs: probeTimeoutMs };
     const result = await callOnce(managers.ping, {}, settings).then(
-      (response) => ({ IsHostUp: true, HasLeader: Boolean(response.leaderAddress) }),
+      (response) => ({ IsHostUp: true, IsResponding: true, HasLeader: Boolean(response.leaderAddress) }),
       interpretFailure,
     );
-    return { ID: node?.id ?? "", Hostname: (node && getHostname(node)) || address, Address: address, ...result };
+    const isOutdated = conflict !== undefined && conflict.outdatedId === node?.manager?.raftId;
+    const Hostname = (node && getHostname(node)) || address;
+    return { ID: node?.id ?? "", Hostname, Address: address, ...result, ...(isOutdated && { IsOutdated: true }) };
   };
   const cluster = state.cluster();
   const originals = (cluster && mayBeDrill(cluster) && cluster.replacedManagers) || [];

@@ -1,13 +1,20 @@
 import type { NodeId } from "../../../base/id.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { refreshCountsQuery } from "../../../model/parse/node-queries.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import { applyDecision, listCountsBehind, type RefreshCount } from "../../../model/volume/refresh-count.ts";
-import { listRequiredCounts } from "../../operations/restored-copies.ts";
+import type { ManagerBackend } from "../../api/backend.ts";
+import { canFallBehind, listRequiredCounts } from "../../operations/restored-copies.ts";
 import { type LeaderPort, runWithTimeout } from "../controller/controller.ts";
 import { runQuery } from "../controller/node-operations.ts";
 
 const timeoutMs = 30_000;
+/** Longer than the interval of the leader's own checks. */
+const requestWaitMs = 8_000;
+const pollMs = 50;
 
 interface SourceCheck {
   /** Empty if the node's version stores no counts. */
@@ -16,23 +23,55 @@ interface SourceCheck {
   readonly problem?: string;
 }
 
+interface Source {
+  readonly from: NodeId;
+  readonly volumes: readonly string[];
+}
+
 /** Reads the refresh counts of a node's volumes, and records the volumes that are behind a standby copy as outdated. */
-export async function checkSource(
-  port: LeaderPort,
-  { from: nodeId, volumes: names }: { readonly from: NodeId; readonly volumes: readonly string[] },
-  signal: AbortSignal,
-): Promise<SourceCheck> {
-  // The record is read before the node is asked. A refresh in between can then only put the node ahead.
-  const required = listRequiredCounts(port.view(), nodeId, names);
-  const copies = names.flatMap((name) => port.view().volume(volumeId(nodeId, name)) ?? []);
-  const decisions = new Map(copies.map((copy) => [copy.name, getLastDecisionTime(copy)]));
-  const reply = await runWithTimeout(port.clock, timeoutMs, signal, (timeout) =>
-    runQuery(port, nodeId, { query: refreshCountsQuery, request: names }, timeout),
+export async function checkSource(port: LeaderPort, source: Source, signal: AbortSignal): Promise<SourceCheck> {
+  const { from: nodeId, volumes: request } = source;
+  const { counts, behind, decisions } = await compareCounts(port.view(), source, () =>
+    runWithTimeout(port.clock, timeoutMs, signal, (timeout) =>
+      runQuery(port, nodeId, { query: refreshCountsQuery, request }, timeout),
+    ),
   );
-  const counts = (reply ?? []).map((count) => applyDecision(count, decisions.get(count.name) ?? 0));
-  const behind = listCountsBehind(counts, required);
   if (behind.length === 0) return { counts };
   const volumes = behind.map(({ name, at }) => ({ name, dataAt: at, decidedAt: decisions.get(name) ?? 0 }));
   await port.submit({ kind: "noteOutdatedSource", nodeId, volumes }, signal);
   return { counts, problem: `volume ${behind.map(({ name }) => name).join(", ")} is older than its standby copy` };
+}
+
+/**
+ * A restored node is ready shortly before `checkSource` has run. An API request waits here for that result, so that it
+ * does not describe outdated data as available. Never rejects, because a node that hangs must not block a failover.
+ */
+export async function waitForSourceCheck(manager: ManagerBackend, source: Source, signal: AbortSignal): Promise<void> {
+  const { from, volumes } = source;
+  const client = manager.queryClientOf(from);
+  if (!refreshCountsQuery.isSupportedBy(client) || listRequiredCounts(manager.view(), from, volumes).length === 0)
+    return;
+  const isUnrecorded = ({ name }: RefreshCount): boolean => {
+    const copy = manager.view().volume(volumeId(from, name));
+    return copy !== undefined && canFallBehind(manager.view(), copy);
+  };
+  await withTimeout(requestWaitMs, signal, async (within) => {
+    const { behind } = await compareCounts(manager.view(), source, () =>
+      refreshCountsQuery.send(client, volumes, within),
+    );
+    while (behind.some(isUnrecorded)) await wait(pollMs, within);
+  }).catch(() => undefined);
+}
+
+async function compareCounts(
+  view: View,
+  { from, volumes }: Source,
+  queryNode: () => Promise<readonly RefreshCount[] | undefined>,
+) {
+  // The record is read before the node is asked. A refresh in between can then only put the node ahead.
+  const required = listRequiredCounts(view, from, volumes);
+  const copies = volumes.flatMap((name) => view.volume(volumeId(from, name)) ?? []);
+  const decisions = new Map(copies.map((copy) => [copy.name, getLastDecisionTime(copy)]));
+  const counts = ((await queryNode()) ?? []).map((count) => applyDecision(count, decisions.get(count.name) ?? 0));
+  return { counts, decisions, behind: listCountsBehind(counts, required) };
 }

@@ -33,6 +33,15 @@ export class VolumeCluster {
     }
   }
 
+  /** Starts two servers instead: the leader w1, and w2 as a manager without a vote. */
+  async setUpPair(): Promise<void> {
+    const [first, second] = [await this.start("w1"), await this.start("w2")];
+    await first.request("POST", "/swarm/init", {});
+    const { JoinTokens } = (await first.request("GET", "/swarm")).body;
+    const body = { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager, NoVote: true };
+    expect(await second.request("POST", "/swarm/join", body)).toMatchObject({ status: 200 });
+  }
+
   /** Starts a node, or restarts it with its containers and volumes. */
   async start(name: string): Promise<TestNode> {
     const node = await this.cluster.start(name);
@@ -46,7 +55,7 @@ export class VolumeCluster {
     return assertPresent(this.#nodes.get(name), name);
   }
 
-  readonly request: TestNode["request"] = (...values) => this.node("m1").request(...values);
+  readonly request: TestNode["request"] = (...values) => (this.#nodes.get("m1") ?? this.node("w1")).request(...values);
 
   /** Returns a path inside a volume's directory. */
   path(node: string, volume: string, ...parts: readonly string[]): string {

@@ -91,7 +91,8 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
     const restore = await create("wiki");
     await write("wiki", "monday, tuesday");
     restore();
-    await note((await untilAttempted("wiki")).id);
+    expect(await run("service failover --dry-run wiki")).toContain("on w1 is outdated");
+    expect(await run("volume ls --no-size")).toMatch(/wiki_data +w1 +outdated/);
     const [, command = ""] = /run "skein (volume use .*?)"/.exec((await untilOutdated("wiki")).cause) ?? [];
     await until("the task to stop", async () => (await world.runningOn("wiki")).length === 0);
     await run(`${command} --yes`);

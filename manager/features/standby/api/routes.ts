@@ -13,6 +13,7 @@ import { findService, listVisibleServices } from "../../../api/rows.ts";
 import { requireMovableVolumes } from "../../../authz/rbac/own-data.ts";
 import { requireRole } from "../../../authz/rbac/routes.ts";
 import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
+import { waitForSourceCheck } from "../../../io/volumes/source-check.ts";
 import { findPlacementProblem } from "../../../plan/explain.ts";
 import { createFailoverError, getNodeName, isSourceLost, requireFailoverCopy } from "../replica.ts";
 import { formatRestoreNote } from "../status.ts";
@@ -28,15 +29,20 @@ export function standbyRoutes(): readonly ClusterRoute[] {
 }
 
 async function listStandbys(manager: ManagerBackend, { query, caller, signal }: Call): Promise<ApiResponse> {
-  const view = manager.view();
   const name = query.get("service") ?? "";
-  const services = name === "" ? listVisibleServices(view) : [findService(view, name)];
+  const checksHosts = parseLenientBoolean(query, "check");
+  const listServices = () => (name === "" ? listVisibleServices(manager.view()) : [findService(manager.view(), name)]);
+  if (checksHosts) {
+    const ids = new Set(listServices().map(({ id }) => id));
+    const standbys = [...manager.view().standbys()].filter(({ serviceId }) => ids.has(serviceId));
+    await Promise.all(standbys.map((standby) => waitForSourceCheck(manager, standby, signal)));
+  }
+  const [view, services] = [manager.view(), listServices()];
   if (parseStrictBoolean(query, "authorize"))
     for (const service of services) {
       requireRole(caller, { role: "deploy" }, { method: "POST", path: `/skein/v1/services/${service.id}/failover` });
       authorizeEarly(manager, caller, (rows) => requireMovableVolumes(caller, service, rows));
     }
-  const checksHosts = parseLenientBoolean(query, "check");
   const copyId = query.get("copy") ?? "";
   if (copyId !== "" && name === "")
     throw new SkeinError("BAD_REQUEST", { reason: "copy: requires the parameter service" });
