@@ -161,7 +161,19 @@ function requireProvider(view: View): OidcProvider {
 }
 
 /** The claims that grants commonly use. */
-const describedClaims = ["sub", "email", "groups", "hd", "repository", "project_path", "ref", "ref_path", "event_name"];
+const describedClaims = [
+  "sub",
+  "email",
+  "groups",
+  "hd",
+  "repository",
+  "repository_id",
+  "project_path",
+  "project_id",
+  "ref",
+  "ref_path",
+  "event_name",
+];
 
 /** Shows users their own claims, but nothing about the grants. */
 function describeMismatch(user: string, claims: Claims, grant: string | undefined): string {

@@ -1,12 +1,16 @@
-import { rmSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { readFileSync, rmSync } from "node:fs";
+import { promisify } from "node:util";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { parse } from "yaml";
 import { addDashboard } from "../../../../dashboard/server/remote.ts";
 import { startBrowser } from "../../../../dashboard/ui/test/browser.ts";
 import { buildUi } from "../../../../dashboard/ui/test/memory-cluster.ts";
+import { root } from "../../../runner/step.ts";
 import { SignInFixture } from "./fixture.ts";
 
-/* Signs in to the dashboard and the CLI with Chromium, at a real OpenID Connect provider. */
+/* Signs in to the dashboard and the CLI with Chromium, at a real OpenID Connect provider, and runs the shop's sign-in step. */
 
 let swarm: SignInFixture;
 let browser: Browser;
@@ -81,4 +85,24 @@ test("`skein login` signs in through the browser, and docker uses the session", 
   };
   expect(await swarm.logIn({ openLink })).toMatchObject({ exitCode: 0, stderr: "" });
   expect(await swarm.docker("service ls")).toMatchObject({ exitCode: 0, stderr: "" });
+});
+
+test("the shop's workflow signs in without a stored token", async () => {
+  const workflow = parse(readFileSync(`${root}/deploy/examples/shop/.github/workflows/deploy.yml`, "utf8"));
+  const step = workflow.jobs.deploy.steps.find(({ name }: { name?: string }) => name === "Sign in");
+  const { issuer } = swarm.provider;
+  await swarm.mustAdmin(`access grant ci --role deploy --issuer ${issuer} --claim repository=acme/shop`);
+  swarm.provider.jobClaims = { sub: "repo:acme/shop:ref:refs/heads/main", repository: "acme/shop", actor: "octo" };
+  const { directory } = swarm.cluster;
+  const env = {
+    PATH: `${root}/bin:${process.env["PATH"]}`,
+    HOME: directory,
+    RUNNER_TEMP: directory,
+    MANAGER: swarm.host,
+    SKEIN_CA: readFileSync(`${directory}/ca.pem`, "utf8"),
+    ACTIONS_ID_TOKEN_REQUEST_URL: `${issuer}/job-token`,
+    ACTIONS_ID_TOKEN_REQUEST_TOKEN: "job",
+  };
+  await promisify(execFile)("bash", ["-e", "-c", step.run], { env });
+  expect((await swarm.inSession("access whoami")).stdout).toContain("ci:octo has the role deploy");
 });
