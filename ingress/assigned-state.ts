@@ -46,7 +46,10 @@ export function buildProxyState(
       const reason = findMissingFile(route, read, lacksCertificate);
       if (reason !== undefined) rejections.push({ kind: "route", id, reason });
       for (const proxyRoute of convertRoute(route, { id, replicas: service.replicas, read, unresponsive })) {
-        const hosts = proxyRoute.hosts.filter((host) => owners.get(host + route.path.toLowerCase()) === id);
+        const ownersByHost = owners.get(route.path.toLowerCase());
+        const hosts = ownersByHost
+          ? proxyRoute.hosts.filter((host) => ownersByHost.get(host) === id)
+          : proxyRoute.hosts;
         if (hosts.length < proxyRoute.hosts.length)
           rejections.push({ kind: "route", id, reason: duplicateRouteReason });
         routes.push({ ...proxyRoute, hosts });
@@ -69,9 +72,16 @@ export function buildProxyState(
   const lacksCertificates = services.some((service) =>
     service.certificates.some(({ fileId }) => read(fileId) === undefined),
   );
-  const resolvedRoutes = routes.map((route) =>
-    withAuthTarget(route, routes, { serviceNamesByRouteId, firstHostsByRouteId }),
-  );
+  // Finding a target reads all routes, and many routes have the same target.
+  const authTargets = new Map<string, ProxyRoute["authTarget"]>();
+  const resolvedRoutes = routes.map((route): ProxyRoute => {
+    if (route.options?.forwardAuth === undefined) return route;
+    const key = JSON.stringify(route.options.forwardAuth);
+    if (!authTargets.has(key))
+      authTargets.set(key, withAuthTarget(route, routes, { serviceNamesByRouteId, firstHostsByRouteId }).authTarget);
+    const authTarget = authTargets.get(key);
+    return authTarget === undefined ? route : { ...route, authTarget };
+  });
   const authRouteIds = new Set(resolvedRoutes.map(({ authTarget }) => authTarget?.routeId));
   return {
     state: {
@@ -121,18 +131,21 @@ function compareByAge(left: RoutesItem, right: RoutesItem): number {
 
 /**
  * Returns the ID of the route that serves each host and path. During a deploy, two services can have the same URL. A protected
- * route then wins over a public route, and otherwise the route of the older service wins.
+ * route then wins over a public route, and otherwise the route of the older service wins. The result is indexed by
+ * path and then by host, and leaves out the paths that only one route has.
  */
-function findOwners(servicesByAge: readonly RoutesItem[]): ReadonlyMap<string, string> {
-  const owners = new Map<string, string>();
+function findOwners(servicesByAge: readonly RoutesItem[]): ReadonlyMap<string, ReadonlyMap<string, string>> {
+  const owners = new Map<string, ReadonlyMap<string, string>>();
   const all = servicesByAge.flatMap(({ serviceId, routes }) =>
     routes.map((route) => ({ serviceId, route, rules: { ...route, allow: getAllowList(route) } })),
   );
-  for (const { serviceId, route } of all.sort((left, right) => compareByProtection(left.rules, right.rules))) {
-    for (const host of [...route.hosts, ...route.redirectFrom]) {
-      const url = host + route.path.toLowerCase();
-      if (!owners.has(url)) owners.set(url, getRouteId(serviceId, route));
-    }
+  for (const [path, rivals] of Map.groupBy(all, ({ route }) => route.path.toLowerCase())) {
+    if (rivals.length === 1) continue;
+    const ownersByHost = new Map<string, string>();
+    for (const { serviceId, route } of rivals.sort((left, right) => compareByProtection(left.rules, right.rules)))
+      for (const host of [...route.hosts, ...route.redirectFrom])
+        if (!ownersByHost.has(host)) ownersByHost.set(host, getRouteId(serviceId, route));
+    owners.set(path, ownersByHost);
   }
   return owners;
 }

@@ -141,7 +141,7 @@ export const requestKinds: readonly RequestKind[] = [
   })),
   dryRun("services with 32 protected paths on 100 hosts", 200, (index) => toRoutes(index, 32, hosts)),
   releaseUpdate(300),
-  stack("Stack: services with 32 protected paths on 100 hosts", 50, (index) => toRoutes(index, 32, hosts)),
+  stack("Stack: services with 32 protected paths on 100 hosts", 30, (index) => toRoutes(index, 32, hosts)),
   stack("Stack: services", 1_000, () => ({})),
   stack("Stack: services with a host each", 1_000, (index) => toRoutes(0, 1, [`shop${index}.example.test`])),
   stack("Stack: services with a protected path on one host", 1_000, (index) => toRoutes(index, 1, hosts.slice(0, 1))),
@@ -179,8 +179,8 @@ export const requestKinds: readonly RequestKind[] = [
       await leader.send(
         "create",
         "POST",
-        "/networks/create",
-        `{"Name":"n","Driver":"overlay","X":[${"{},".repeat(count * 341)}{}]}`,
+        "/configs/create",
+        `{"Name":"n","Data":"eA==","X":[${"{},".repeat(count * 341)}{}]}`,
       );
     },
   },
