@@ -68,10 +68,16 @@ function listStandbysOf(view: View, copy: Volume): readonly Standby[] {
   return listReplaceableStandbys(view).filter((standby) => sources.some((source) => isSourceOf(source, standby)));
 }
 
-/** Stops the copy's tasks, and keeps its standby copies. `dataAt` is the last time of which the copy has a record, or 0. */
-export function markAsBehind(draft: Draft, copy: Volume, dataAt: Instant, now: Instant): void {
-  for (const standby of listStandbysOf(draft, copy)) applyStandbyEvent(draft, standby, { kind: "keep-newer" }, now);
-  applyCopyEvent(draft, copy, { kind: "fall-behind", dataAt, decidedAt: getDecisionTime([copy], now), now });
+/**
+ * Stops the copy's tasks, and keeps its standby copies. `dataAt` is the last time of which the copy has a record, or 0.
+ * `writtenAt` is the latest modification time of its files, or 0.
+ */
+export function markAsBehind(draft: Draft, copy: Volume, dataAt: Instant, now: Instant, writtenAt: Instant = 0): void {
+  const standbys = listStandbysOf(draft, copy);
+  const hasDiverged = standbys.length > 0 && standbys.every(({ capturedAt = 0 }) => capturedAt < writtenAt);
+  for (const standby of standbys) applyStandbyEvent(draft, standby, { kind: "keep-newer" }, now);
+  const behind = { dataAt, ...(hasDiverged && { writtenAt: Math.min(writtenAt, now) }) };
+  applyCopyEvent(draft, copy, { kind: "fall-behind", behind, decidedAt: getDecisionTime([copy], now), now });
   stopTasksIfOutdated(draft, copy.id, now);
 }
 

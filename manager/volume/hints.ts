@@ -4,6 +4,7 @@ import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import type { Service } from "../../model/service/service.ts";
 import {
   attractsTasks,
+  getDivergenceTime,
   getOldCopy,
   getRestoredTime,
   getRetirementTime,
@@ -122,10 +123,15 @@ export function formatOtherCopyHint(view: View, lost: readonly Volume[]): string
 export function explainBehindCopies(copies: readonly [Volume, ...Volume[]], alternative?: string): string {
   const [{ hostname }] = copies;
   const dataAt = Math.min(...copies.map((copy) => getRestoredTime(copy) ?? 0));
-  const state =
+  const writtenAt = getDivergenceTime(copies);
+  const origin =
     dataAt === 0
       ? "it was recreated, or restored from a snapshot of unknown age"
-      : `it was restored to an earlier state, and its last known writes are from ${new Date(dataAt).toISOString()}`;
+      : `it was restored to an earlier state, ${writtenAt === undefined ? "and its last known writes are " : ""}from ${new Date(dataAt).toISOString()}`;
+  const state =
+    writtenAt === undefined
+      ? origin
+      : `${origin}, but was modified again until ${new Date(writtenAt).toISOString()}, so each copy has writes that the other copy lacks`;
   const flag = copies.some(({ content }) => content === "empty") ? " --empty" : "";
   const keep = `to continue with the data on ${hostname}, run "${formatUseCommand(copies, hostname)}${flag}"`;
   const subject = `volume ${copies.map(({ name }) => name).join(", ")} on ${hostname}`;

@@ -42,7 +42,12 @@ type NodeEvent =
   | { readonly kind: "blank-disk" }
   | { readonly kind: "mark"; readonly mark: VolumeMark }
   /** The files have gone back to `dataAt`, and a newer copy exists. */
-  | { readonly kind: "fall-behind"; readonly dataAt: Instant; readonly decidedAt: Instant; readonly now: Instant }
+  | {
+      readonly kind: "fall-behind";
+      readonly behind: NonNullable<Volume["behind"]>;
+      readonly decidedAt: Instant;
+      readonly now: Instant;
+    }
   /** A task may have written to the empty volume. */
   | { readonly kind: "mount" }
   | { readonly kind: "run"; readonly now: Instant }
@@ -150,8 +155,8 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
     case "mark":
       return withMark(copy, event.mark);
     case "fall-behind": {
-      const { dataAt, decidedAt, now } = event;
-      return { ...omit(copy, ["isChosen"]), supersededAt: now, decidedAt, behind: { dataAt } };
+      const { behind, decidedAt, now } = event;
+      return { ...omit(copy, ["isChosen"]), supersededAt: now, decidedAt, behind };
     }
     case "mount":
       return { ...copy, content: "mounted" };

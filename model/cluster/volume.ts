@@ -68,9 +68,9 @@ export interface Volume extends ReportedVolume {
   readonly isUnconfirmed?: true;
   /**
    * Set with `supersededAt` if the files have gone back in time. `dataAt` is the last refresh or decision of which the
-   * copy has a record, or 0.
+   * copy has a record, or 0. `writtenAt` is set if the files were modified after the standby copy was captured.
    */
-  readonly behind?: { readonly dataAt: Instant };
+  readonly behind?: { readonly dataAt: Instant; readonly writtenAt?: Instant };
   /** The time when a move, a restore or a user last selected or abandoned this copy. The later decision wins. */
   readonly decidedAt?: Instant;
   /** The hostname of the node whose copy took the place of this copy. */

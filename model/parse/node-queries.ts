@@ -122,6 +122,10 @@ export const refreshCountsQuery = new NodeQuery<readonly string[], readonly Refr
   "refresh-counts",
   parseRefreshCounts,
 );
+/** Takes the name of a volume, and returns the latest modification time of its files, or 0. */
+export const lastWriteQuery = new NodeQuery<string, number>("volume-last-write", (json) =>
+  typeof json === "number" && Number.isSafeInteger(json) ? json : 0,
+);
 
 export const backupJobQuery = new NodeQuery<JobPoll, JobReport>("backupJob", parseJobReport);
 /** Returns an empty list if the repository does not exist. Takes no lock. */

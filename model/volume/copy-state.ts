@@ -147,6 +147,12 @@ export function getRestoredTime(copy: Volume): Instant | undefined {
   return mayBeMounted(copy) ? undefined : copy.behind?.dataAt;
 }
 
+/** Returns the last write to these restored copies, if a task has used them since, so that no other copy has it. */
+export function getDivergenceTime(copies: readonly Volume[]): Instant | undefined {
+  const times = copies.flatMap((copy) => (mayBeMounted(copy) ? [] : (copy.behind?.writtenAt ?? [])));
+  return times.length === 0 ? undefined : Math.max(...times);
+}
+
 export function getReservation(copy: Volume | undefined): Reservation | undefined {
   const state = copy && getExistingState(copy);
   return state?.kind === "reserved" ? state : undefined;

@@ -21,7 +21,8 @@ function findUnconfirmedRestore(view: View): readonly Problem[] {
     schedulesSuspendedAt === undefined
       ? "The restore is not confirmed, so a previous manager would continue as a second cluster"
       : "Scheduled jobs, backups and certificate orders are suspended";
-  const cause = "the cluster was restored from a backup";
+  const cause =
+    "the cluster was restored from a backup; in a drill, do not run this command, because it stops the original managers";
   return [{ id: "restore", level: "warning", about, title, cause, since, command: "skein swarm resume" }];
 }
 

@@ -24,7 +24,7 @@ const twoManagersWarning =
 const maxNodeWarnings = 20;
 
 const suspendedSchedulesWarning =
-  'WARNING: Scheduled jobs, backups and certificate orders are suspended, because the cluster was restored from a backup. Run "skein swarm resume".';
+  'WARNING: Scheduled jobs, backups and certificate orders are suspended, because the cluster was restored from a backup. Unless this is a drill, run "skein swarm resume".';
 
 const unconfirmedRestoreWarning =
   'WARNING: The cluster was restored from a backup, and does not replace a previous manager that returns. Unless this is a drill, run "skein swarm resume".';

@@ -33,7 +33,12 @@ import { type CopyReport, classifyCopyReport } from "./reports.ts";
 interface NoteOutdatedSource {
   readonly kind: "noteOutdatedSource";
   readonly nodeId: NodeId;
-  readonly volumes: readonly { readonly name: string; readonly dataAt: Instant; readonly decidedAt: Instant }[];
+  readonly volumes: readonly {
+    readonly name: string;
+    readonly dataAt: Instant;
+    readonly decidedAt: Instant;
+    readonly writtenAt?: Instant;
+  }[];
 }
 
 type StandbyCommand =
@@ -98,10 +103,10 @@ export const commands: CommandTable<StandbyCommand> = {
 };
 
 function noteOutdatedSource(draft: Draft, { nodeId, volumes }: NoteOutdatedSource, { now }: Context): CommandResult {
-  for (const { name, dataAt, decidedAt } of volumes) {
+  for (const { name, dataAt, decidedAt, writtenAt } of volumes) {
     const copy = draft.volume(volumeId(nodeId, name));
     if (copy !== undefined && getLastDecisionTime(copy) === decidedAt && canFallBehind(draft, copy))
-      markAsBehind(draft, copy, dataAt, now);
+      markAsBehind(draft, copy, dataAt, now, writtenAt);
   }
   return done;
 }

@@ -2,7 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getRestoredTime, isPermanentOldCopy } from "../../../model/volume/copy-state.ts";
+import { getDivergenceTime, getRestoredTime, isPermanentOldCopy } from "../../../model/volume/copy-state.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { getSlotVolumes } from "../../volume/slot-data.ts";
 
@@ -17,7 +17,7 @@ export function describeLostWrites(view: View, service: Service, slot: number): 
   const copies = getSlotVolumes(view, service, slot, from)
     .flatMap((name) => [...view.volumesNamed(name)])
     .filter(({ nodeId, formerNodeIds }) => nodeId === from || formerNodeIds?.includes(from))
-    .filter((copy) => getRestoredTime(copy) === undefined)
+    .filter((copy) => getRestoredTime(copy) === undefined || getDivergenceTime([copy]) !== undefined)
     .filter((copy) => isPermanentOldCopy(copy) && getAvailability(view, copy) === "available");
   const [hostname, names] = [copies[0]?.hostname, copies.map(({ name }) => name)];
   if (hostname === undefined) return undefined;

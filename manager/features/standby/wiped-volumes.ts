@@ -1,10 +1,11 @@
 import { getStorageName } from "../../../base/standby-storage.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { getStandbyState } from "../../../model/volume/copy-state.ts";
+import { getDivergenceTime, getStandbyState } from "../../../model/volume/copy-state.ts";
 import { type CompleteStandby, lastCopyRetentionMs, type Standby } from "../../../model/volume/standby.ts";
-import { formatSlotFlag } from "../../volume/hints.ts";
+import { formatSlotFlag, formatUseCommand } from "../../volume/hints.ts";
 import {
   type FailoverPlan,
   getNodeName,
@@ -14,12 +15,22 @@ import {
   listSelectableCopies,
 } from "./replica.ts";
 
-/** Names the data that a failover to the default copy leaves out after a wipe, and the copy that has that data. */
-export function describeOmittedData(
-  view: View,
-  service: Service,
-  { source, standby }: FailoverPlan,
-): string | undefined {
+/** Names the data that a failover to the default copy leaves out, and the copy that has that data. */
+export function describeOmittedData(view: View, service: Service, plan: FailoverPlan): string | undefined {
+  return (
+    [describeDivergence(view, plan), describeWipedData(view, service, plan)].filter(Boolean).join("; ") || undefined
+  );
+}
+
+function describeDivergence(view: View, { source: { from, volumes } }: FailoverPlan): string | undefined {
+  const [first, ...more] = volumes.flatMap((name) => view.volume(volumeId(from, name)) ?? []);
+  const writtenAt = first && getDivergenceTime([first, ...more]);
+  if (first === undefined || writtenAt === undefined) return undefined;
+  const keep = formatUseCommand([first, ...more], first.hostname);
+  return `the restored data on ${first.hostname} was modified until ${new Date(writtenAt).toISOString()}, and the failover loses those writes: to continue with that data instead, run "${keep}"`;
+}
+
+function describeWipedData(view: View, service: Service, { source, standby }: FailoverPlan): string | undefined {
   const listNames = (copy: Standby): string => listLostVolumes(view, service, copy).join(", ");
   const offer = (copy: CompleteStandby): string =>
     `to use the copy from ${new Date(copy.capturedAt).toISOString()} instead, run "${formatSwitch(service, copy)}"`;

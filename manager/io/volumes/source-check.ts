@@ -3,7 +3,7 @@ import { wait } from "../../../base/io/wait.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
-import { refreshCountsQuery } from "../../../model/parse/node-queries.ts";
+import { lastWriteQuery, refreshCountsQuery } from "../../../model/parse/node-queries.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import { applyDecision, listCountsBehind, type RefreshCount } from "../../../model/volume/refresh-count.ts";
 import type { ManagerBackend } from "../../api/backend.ts";
@@ -12,8 +12,9 @@ import { type LeaderPort, runWithTimeout } from "../controller/controller.ts";
 import { runQuery } from "../controller/node-operations.ts";
 
 const timeoutMs = 30_000;
+const lastWriteTimeoutMs = 3_000;
 /** Longer than the interval of the leader's own checks. */
-const requestWaitMs = 8_000;
+const requestWaitMs = 10_000;
 const pollMs = 50;
 
 interface SourceCheck {
@@ -37,7 +38,15 @@ export async function checkSource(port: LeaderPort, source: Source, signal: Abor
     ),
   );
   if (behind.length === 0) return { counts };
-  const volumes = behind.map(({ name, at }) => ({ name, dataAt: at, decidedAt: decisions.get(name) ?? 0 }));
+  const volumes = await Promise.all(
+    behind.map(async ({ name, at }) => {
+      // The time is only shown to users, so a failure must not keep the task running.
+      const writtenAt = await runWithTimeout(port.clock, lastWriteTimeoutMs, signal, (timeout) =>
+        runQuery(port, nodeId, { query: lastWriteQuery, request: name }, timeout),
+      ).catch(() => undefined);
+      return { name, dataAt: at, decidedAt: decisions.get(name) ?? 0, writtenAt: writtenAt ?? 0 };
+    }),
+  );
   await port.submit({ kind: "noteOutdatedSource", nodeId, volumes }, signal);
   return { counts, problem: `volume ${behind.map(({ name }) => name).join(", ")} is older than its standby copy` };
 }

@@ -1,4 +1,4 @@
-import { cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
@@ -78,7 +78,9 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
     for (const time of [snapshotAt, capturedAt]) expect(cause).toContain(new Date(time).toISOString());
     await until("the task's error", async () => (await run("service ps --no-trunc db")).includes(cause));
     expect(start).not.toHaveBeenCalled();
-    expect(await run(`${command.replace("skein ", "")} --yes`)).toContain("is outdated");
+    const output = await run(`${command.replace("skein ", "")} --yes`);
+    expect(output).toContain("is outdated");
+    expect(output + cause).not.toContain("was modified");
     await world.untilRunningOn("db", "w2");
     expect([file("db", "w2"), file("db")].map((path) => readFileSync(path, "utf8"))).toEqual([
       "monday, tuesday",
@@ -102,6 +104,20 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
     expect(readCopies("wiki")).toEqual(expect.arrayContaining(["monday, tuesday", "monday, wednesday, thursday"]));
     expect(await run("service explain wiki")).toContain("w2 keeps a copy from");
     expect(listAlerts("wiki")).toEqual([]);
+  });
+
+  test("warns that a failover loses the writes that the task has made on the restored volume", async () => {
+    const restore = await create("desk");
+    await write("desk", "monday, tuesday");
+    restore();
+    writeFileSync(file("desk"), "monday, wednesday");
+    const writtenAt = new Date(Math.floor(statSync(file("desk")).mtimeMs)).toISOString();
+    expect(await run("service failover --dry-run desk")).toContain(
+      `was modified until ${writtenAt}, and the failover loses those writes: to continue with that data instead, run "skein volume use desk_data --node w1"`,
+    );
+    expect((await untilOutdated("desk")).cause).toContain("each copy has writes that the other copy lacks");
+    await run("service failover --yes desk");
+    expect(await run("service explain desk")).toContain("the old copy of volume desk_data on w1 has any writes after");
   });
 
   test("keeps the newer copy if the cluster's record was restored together with the source", async () => {

@@ -3,6 +3,7 @@ import type { VolumeIdentity } from "../../../model/cluster/volume.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import {
   fingerprintsQuery,
+  lastWriteQuery,
   missingPathsQuery,
   missingVolumesQuery,
   outsideDataQuery,
@@ -13,6 +14,7 @@ import type { Engine } from "../../engine/engine.ts";
 import { findUsedPorts } from "../../io/host/used-ports.ts";
 import { findLastContainer, findOutsideData } from "../../io/outside-data.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
+import { findLastWrite } from "../../io/volumes/last-write.ts";
 import { requireLocalVolume } from "../../io/volumes/local-directory.ts";
 
 /** The leader cannot cancel a query, so the node limits the work itself. */
@@ -24,6 +26,7 @@ export function createMoveQueries(engine: Engine): Topics {
     ...missingPathsQuery.handle(findMissingPaths),
     ...usedPortsQuery.handle(findUsedPorts),
     ...missingVolumesQuery.handle((volumes) => findMissingVolumes(engine, volumes)),
+    ...lastWriteQuery.handle((name) => findLastWrite(engine, name)),
     ...outsideDataQuery.handle((query) => reportOutsideData(engine, query)),
     ...fingerprintsQuery.handle((query) => computeFingerprints(engine, query)),
   };
