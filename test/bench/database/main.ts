@@ -36,7 +36,7 @@ export async function runDatabase(cases: readonly Case[], steps: Steps): Promise
   }
 }
 
-export async function measureAll(shop: Shop, cases: readonly Case[], steps: Steps): Promise<boolean> {
+async function measureAll(shop: Shop, cases: readonly Case[], steps: Steps): Promise<boolean> {
   const rows: (readonly string[])[] = [];
   for (const each of cases) {
     const cells = await steps

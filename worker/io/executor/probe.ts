@@ -7,7 +7,7 @@ import type { ContainerStatus } from "../../container.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { ContainerConnector } from "../network/port-forward.ts";
 
-export interface ProbeRequest {
+interface ProbeRequest {
   readonly container: ContainerStatus;
   readonly probe: Probe;
   /** Called once a pause of the container can no longer make the engine reject the probe. */
