@@ -33,13 +33,9 @@ const maxOutputLength = 300;
 /** Each report is a Raft write, so the delay before a different output is reported doubles with each such report. */
 const outputDelayMs = { first: 1_000, max: 300_000 } as const;
 
-/** `isNewReadyCheck` is true if a `ready` check has just been added to a running task, or has a new probe. */
-export function createCheckState(
-  result: CheckResult | undefined,
-  now: MonotonicTime,
-  isNewReadyCheck = false,
-): CheckState {
-  const keepsTraffic = result?.keepsTraffic === true || (isNewReadyCheck && result?.isPassing !== false);
+/** `isNewCheck` is true if the check has just been added to a running task, or has a new probe. */
+export function createCheckState(result: CheckResult | undefined, now: MonotonicTime, isNewCheck = false): CheckState {
+  const keepsTraffic = result?.keepsTraffic === true || (isNewCheck && result?.isPassing !== false);
   return {
     result,
     isConfirmed: false,

@@ -12,7 +12,7 @@ import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { claimsStorage, isStoppingCandidate } from "../../model/task/backends.ts";
-import { passesPrimaryCheck, withholdsTraffic } from "../../model/task/checks.ts";
+import { awaitsFirstPrimary, passesPrimaryCheck, withholdsTraffic } from "../../model/task/checks.ts";
 import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";
@@ -275,6 +275,7 @@ function getRecordsFingerprint(task: Task | undefined): string {
     role,
     withholdsTraffic(task.status.checks),
     primarySince,
+    awaitsFirstPrimary(task),
     task.canary,
     getContainerDnsNames(task),
     ports,

@@ -9,10 +9,10 @@ import { getExhaustedDirectories } from "../../model/node/full-disk.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
-import { type CheckResult, type CheckStatus, passesPrimaryCheck } from "../../model/task/checks.ts";
+import { awaitsFirstPrimary, type CheckResult, type CheckStatus, passesPrimaryCheck } from "../../model/task/checks.ts";
 import { withHostRecovery } from "../../model/task/host-recovery.ts";
 import { redactOutput } from "../../model/task/redact-output.ts";
-import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
+import { compareStates, isLive, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
 import { observeStandalone } from "./network/standalone.ts";
@@ -61,7 +61,7 @@ function isHostFault(draft: Draft, task: Task, { state, isInterrupted }: TaskRep
 function observeReport(draft: Draft, nodeId: NodeId, received: TaskReport, now: Instant): void {
   const stored = draft.task(received.taskId);
   if (stored === undefined || stored.nodeId !== nodeId) return;
-  const report = redactChecks(draft, stored, received);
+  const report = withoutExpiredGrace(draft, stored, redactChecks(draft, stored, received));
   // The node confirms that an abandoned task has stopped. The task may be orphaned, so its state need not advance.
   const known = stored.isAbandoned === true && isTerminal({ status: report }) ? omit(stored, ["isAbandoned"]) : stored;
   const task = isHostFault(draft, known, report) ? withHostRecovery(known, now) : known;
@@ -85,6 +85,19 @@ function observeReport(draft: Draft, nodeId: NodeId, received: TaskReport, now: 
   observeStandalone(draft, task, report);
 }
 
+/** A worker does not learn that another task has passed a new `primary` check, which shows that the check works. */
+function withoutExpiredGrace(draft: Draft, task: Task, report: TaskReport): TaskReport {
+  const primary = report.checks?.primary;
+  if (primary?.keepsTraffic !== true) return report;
+  const hasExpired = task.status.checks?.primary?.isPassing === false && !awaitsFirstPrimary(task);
+  const isProven = [...draft.tasksOfService(task.serviceId)].some(
+    (other) => other.id !== task.id && isLive(other) && passesPrimaryCheck(other),
+  );
+  return hasExpired || isProven
+    ? { ...report, checks: { ...report.checks, primary: omit(primary, ["keepsTraffic"]) } }
+    : report;
+}
+
 /** The output of a check reaches read-only users and webhooks. */
 function redactChecks(draft: Draft, task: Task, report: TaskReport): TaskReport {
   if (report.checks === undefined) return report;
@@ -102,10 +115,16 @@ function getConfirmedStatus(task: Task): TaskStatus {
   return { ...status, checks: omit(status.checks, ["primary"]) };
 }
 
-/** Once another task has been the primary, a former primary on a down node must not get the traffic back. */
+function withoutPrimaryGrace(status: TaskStatus): TaskStatus {
+  const primary = status.checks?.primary;
+  if (primary?.keepsTraffic !== true) return status;
+  return { ...status, checks: { ...status.checks, primary: omit(primary, ["keepsTraffic"]) } };
+}
+
+/** Once another task has been the primary, no former primary must get the traffic back without passing again. */
 function forgetLostPrimaries(draft: Draft, { serviceId, id }: Task): void {
   for (const other of [...draft.tasksOfService(serviceId)]) {
-    const status = getConfirmedStatus(other);
+    const status = withoutPrimaryGrace(getConfirmedStatus(other));
     if (other.id !== id && status !== other.status) draft.put("task", { ...other, status });
   }
 }

@@ -1,4 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
+import { dumpsPrimary } from "../../model/backup/primary-dump.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
@@ -159,6 +160,8 @@ function listBackupRecoveries(view: View, lost: LostData): readonly Recovery[] {
   const { serviceName, labels, slot } = lost;
   if (!(backupLabel.to in labels)) return [];
   const service = view.serviceByName(serviceName);
+  // The other members have newer data, and a dump of the primary cannot replace one member.
+  if (service !== undefined && dumpsPrimary(service.spec)) return [];
   const restore =
     lost.hasOtherData === true ? `backup restore ${serviceName}` : `service recover ${serviceName} --from-backup`;
   const dataAt = (service && view.backupSchedule(service.id)?.slots[slot]?.lastGoodAt) ?? 0;

@@ -4,7 +4,7 @@ import { isExcludedFromTraffic, isReplica } from "../release/hold.ts";
 import { isMember } from "../service/members.ts";
 import { mountsData } from "../service/mount-kind.ts";
 import type { Service } from "../service/service.ts";
-import { getTaskChecks, passesPrimaryCheck, withholdsTraffic } from "./checks.ts";
+import { awaitsFirstPrimary, getTaskChecks, passesPrimaryCheck, withholdsTraffic } from "./checks.ts";
 import { compareByAge, isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
 import { getTrafficRole, type TrafficRole, wasLastRunning } from "./traffic-role.ts";
 
@@ -43,9 +43,11 @@ export function routesToPrimary(service: Service, tasks: readonly Task[]): boole
   return selectBackends(service, tasks).every(passesPrimaryCheck);
 }
 
-/** The old tasks of the update that adds the `primary` check do not run it. They serve until a new task passes it. */
+/** The tasks that got traffic before the `primary` check was added or changed serve until one task passes it. */
 function listUncheckedTasks(service: Service, tasks: readonly Task[]): readonly Task[] {
-  return tasks.filter((task) => isLive(task) && getTaskChecks(service, task).primary === undefined);
+  return tasks.filter(
+    (task) => isLive(task) && (awaitsFirstPrimary(task) || getTaskChecks(service, task).primary === undefined),
+  );
 }
 
 /**

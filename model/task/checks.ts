@@ -24,7 +24,7 @@ export interface CheckResult {
   /** The reason for a failure, as one line of printable text. Empty while the check passes. */
   readonly output: string;
   /**
-   * Set if a `ready` check was added or changed while the task was ready, and has not passed since. The labels reach all
+   * Set if the check was added or changed while the task got traffic, and has not passed since. The labels reach all
    * tasks at once, so a typing error would otherwise take the whole service offline.
    */
   readonly keepsTraffic?: boolean;
@@ -75,4 +75,9 @@ export function getTaskChecks(service: Service, task: Task): Checks {
 function matches({ spec }: Task, { TaskTemplate, Networks }: ServiceSpec): boolean {
   const networks = (TaskTemplate.Networks?.length ?? 0) > 0 ? TaskTemplate.Networks : Networks;
   return canStay(spec, TaskTemplate) && isSame(spec.Networks, networks);
+}
+
+/** Whether the task got traffic before its `primary` check was added or changed, and no task has passed that check yet. */
+export function awaitsFirstPrimary({ status }: Pick<Task, "status">): boolean {
+  return status.checks?.primary?.keepsTraffic === true;
 }

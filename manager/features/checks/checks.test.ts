@@ -3,12 +3,15 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { selectBackends } from "../../../model/task/backends.ts";
 import { type CheckResult, type CheckResults, getTaskChecks } from "../../../model/task/checks.ts";
 import { isRunning, type Task } from "../../../model/task/task.ts";
 import { getTrafficRole } from "../../../model/task/traffic-role.ts";
 import { findServiceProblems } from "../../api/overview/problem.ts";
+import { evaluateHealth } from "../../plan/rollout/health.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { targetSettings } from "../backups/control/test/simulation.ts";
 import { getOldNodeWarnings } from "./compat/old-nodes.ts";
 import { getMemberWarnings } from "./spec-warnings.ts";
 
@@ -105,4 +108,46 @@ test("warns about a set of members without any check", () => {
   const options = ["replicas=3", "hostname=db-{{.Task.Slot}}", "volume=data:/data"];
   expect(getMemberWarnings(serviceSpec("db", options))).toEqual([expect.stringContaining("without a ready check")]);
   expect(getMemberWarnings(serviceSpec("db", [...options, "skein.ready.tcp=1"]))).toEqual([]);
+});
+
+const unproven: CheckResult = { ...fail, keepsTraffic: true };
+const listBackends = (): readonly number[] =>
+  selectBackends(getService(), [...script.world.state.tasks()]).map(({ slot }) => slot);
+
+test("keeps the primary's traffic after a typing error in its check, but does not converge", () => {
+  report({ ready: pass, primary: pass }, { ready: pass, primary: fail });
+  expect(evaluateHealth(script.world.state, getService()).kind).toBe("running");
+  run("update db skein.primary.tcp=3");
+  report({ ready: pass, primary: unproven });
+  expect(listBackends()).toEqual([1]);
+  expect(evaluateHealth(script.world.state, getService())).toMatchObject({
+    kind: "starting",
+    message: "no task passes the primary check: HTTP 503",
+  });
+});
+
+test("sends no traffic without a primary once any task has passed a new check", () => {
+  report({ ready: pass, primary: pass });
+  report({ ready: pass, primary: unproven });
+  report({ ready: pass, primary: unproven }, { ready: pass, primary: pass });
+  expect(listBackends()).toEqual([2]);
+  report({ ready: pass, primary: unproven }, { ready: pass, primary: fail });
+  report({ ready: pass, primary: { ...unproven, output: "another output" } });
+  expect(listBackends()).toEqual([]);
+});
+
+test("advises no restore for one lost member of a set that is backed up through its primary", () => {
+  script.world.mustRun({ kind: "addBackupTarget", id: "offsite", target: targetSettings });
+  const backup = "skein.backup.to=offsite skein.backup.command=dump skein.backup.restore-command=load";
+  run(
+    `create pg replicas=2 max=1 hostname=pg-{{.Task.Slot}} volume=pg-{{.Task.Slot}}:/data skein.primary.tcp=2 ${backup}`,
+    "work",
+  );
+  const { slot } = [...script.world.state.tasks()].find((task) => task.serviceName === "pg" && task.nodeId === "w1");
+  run("store w1", `holds w1 pg-${slot}`, "kill w1");
+  const errors = [...script.world.state.tasks()].flatMap(
+    ({ serviceName, status }) => (serviceName === "pg" && status.error) || [],
+  );
+  expect(errors).toEqual([expect.stringContaining("skein volume forget")]);
+  expect(errors.join()).not.toContain("--from-backup");
 });

@@ -3,13 +3,14 @@ import { getMaximum } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseStoredRoutes } from "../../../model/http/route.ts";
 import { getClosedPorts } from "../../../model/http/route-ports.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getReportedUpdateState, getServingService, isCanaryPhase, isReplica } from "../../../model/release/hold.ts";
 import { getStableAt } from "../../../model/service/crash-loop.ts";
 import { type ConfiguredService, getMode, isJob } from "../../../model/service/service.ts";
 import { describeTaskFailure, type UpdateFailure } from "../../../model/service/update-failure.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
-import { describeUnready, failsReadyCheck } from "../../../model/task/checks.ts";
+import { describeUnready, failsReadyCheck, passesPrimaryCheck } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import {
   compareByAge,
@@ -86,7 +87,22 @@ export function evaluateReplicas(view: View, requested: ConfiguredService): Heal
   }
   // A deploy does not wait for the next run of a scheduled job.
   if (service.runs !== undefined) return { kind: "running", stableAt: 0 };
-  return evaluateSlots(service, groupBySlot(listCurrentReplicas(view, service)));
+  const replicas = listCurrentReplicas(view, service);
+  return withCheckResults(service, replicas, evaluateSlots(service, groupBySlot(replicas)));
+}
+
+/** The stored results are from the previous checks until the nodes have probed again. */
+const checkReportMs = 5_000;
+
+function withCheckResults(service: ConfiguredService, replicas: readonly Task[], health: Health): Health {
+  const { ready, primary } = getServiceSettings(service.spec).checks;
+  const running = replicas.filter(isRunning);
+  if (health.kind !== "running" || (ready ?? primary) === undefined || running.length === 0) return health;
+  if (primary !== undefined && !running.some(passesPrimaryCheck)) {
+    const output = running.find(({ away }) => away === undefined)?.status.checks?.primary?.output;
+    return { kind: "starting", message: `no task passes the primary check${output ? `: ${output}` : ""}` };
+  }
+  return { ...health, stableAt: Math.max(health.stableAt, service.meta.updatedAt + checkReportMs) };
 }
 
 /** Returns the replicas that have the service's spec, oldest first. */

@@ -69,7 +69,7 @@ export class CheckRunner {
       const result = getCheckResults(record.context)?.[name];
       const isNew =
         report?.state === "running" && (result === undefined || !isSame(loop?.check.probe ?? check.probe, check.probe));
-      const state = createCheckState(result, this.#options.clock.monotonic(), name === "ready" && isNew);
+      const state = createCheckState(result, this.#options.clock.monotonic(), isNew);
       const work = this.#run(record, { name, check, state }, signal).finally(() => this.#pendingLoops.delete(work));
       this.#pendingLoops.add(work);
     }

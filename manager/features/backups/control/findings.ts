@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../../base/error.ts";
 import type { JobReport } from "../../../../model/backup/job.ts";
+import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
 import {
   describeMissingData,
   describeOutsideData,
@@ -22,7 +23,10 @@ import { findReplica, type StartedRun } from "./start-run.ts";
 export function applyFindings(draft: Draft, run: StartedRun, report: JobReport): StartedRun {
   const { outsideData = [], repositoryWarning, directory, commandError } = report;
   const hasDumpError = run.kind === "backup" && commandError !== undefined;
-  const spec = findReplica(draft, run)?.service.spec ?? { Labels: {} };
+  const service = findReplica(draft, run)?.service;
+  const spec = service?.spec ?? { Labels: {} };
+  // A dump that is loaded into a running primary replaces no files, and each member has other files of its own.
+  const otherFiles = service !== undefined && dumpsPrimary(service.spec) ? [] : (report.otherFiles ?? []);
   const missingData = omitIgnoredData(outsideData, spec);
   const dataWarning = missingData.length > 0 && describeMissingData(missingData, spec);
   // A dump contains the database wherever its files are stored, so it is always worth keeping.
@@ -39,7 +43,7 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
     isLocal && target?.allowsLocal !== true && localWarning,
     dataWarning,
     describeUnverifiedBackup(draft, run),
-    checkOtherFiles(run, report.otherFiles ?? [], spec),
+    checkOtherFiles(run, otherFiles, spec),
     report.unreadBytes !== undefined &&
       `the restore command did not read the last ${report.unreadBytes} bytes of the dump: check that the data is complete`,
     commandError !== undefined &&
