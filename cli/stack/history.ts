@@ -5,6 +5,7 @@ import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { shortenDigests } from "../../client/text/image.ts";
 import { truncate } from "../../client/text/table.ts";
 import type { StackRevisionSummary } from "../../model/stack/api.ts";
+import { formatExceptions } from "../../model/stack/kept-services.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { formatFlag, printList } from "../template/list.ts";
@@ -89,6 +90,6 @@ function listImages({ Changed, Images = {} }: StackRevisionSummary): readonly st
   return [...new Set([...Changed.flatMap((name) => Images[name] ?? []), ...Object.values(Images)])];
 }
 
-function describeAction({ Kind, RollbackTo }: StackRevisionSummary): string {
-  return Kind === "rollback" ? `rollback to ${RollbackTo}` : Kind;
+function describeAction({ Kind, RollbackTo, Kept }: StackRevisionSummary): string {
+  return Kind === "rollback" ? `rollback to ${RollbackTo}${formatExceptions(Kept)}` : Kind;
 }

@@ -62,11 +62,19 @@ describe.each([
 
 test("asks only before the second rollback, which --strict refuses", async () => {
   reply("n\n");
-  for (const tag of [1, 2]) await deployAndWait(database("data", tag));
+  for (const tag of [1, 2]) await deployAndWait(database("data", tag).replace(":/data", ":/data:ro"));
   expect(await run("stack rollback --strict shop")).toMatchObject({ exitCode: 0, stderr: "" });
   expect((await run("stack rollback --strict shop")).stderr).toMatch(/has rolled back.*--strict is set/s);
   expect((await run("stack rollback shop")).stderr).toMatch(/has rolled back.*Canceled/s);
   expect(getContainer()?.Image).toBe("db:1");
+});
+
+test("asks before a rollback puts an older image on a writable volume, which --strict refuses", async () => {
+  reply("n\n");
+  for (const tag of [1, 2]) await deployAndWait(database("data", tag));
+  expect((await run("stack rollback --strict shop")).stderr).toMatch(/older image db:1.*--strict is set/s);
+  expect((await run("stack rollback shop")).stderr).toMatch(/older image db:1.*Canceled/s);
+  expect(getContainer()?.Image).toBe("db:2");
 });
 
 test("truncates a long message without splitting a character", async () => {

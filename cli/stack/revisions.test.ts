@@ -189,6 +189,49 @@ test("waits for the rollback of a failed --atomic deploy, and exits with code 1"
   expect(await readHistory()).toEqual(["3/rollback to 1/succeeded", "2/deploy/failed", "1/deploy/succeeded"]);
 });
 
+test("names the service that --atomic has kept on another volume, and prints the way back to its data", async () => {
+  const deployVolume = (volume: string, version: number) => {
+    const services = {
+      db: { image: "db:1", volumes: [`${volume}:/data`] },
+      api: { image: `api:${version}`, depends_on: ["db"] },
+    };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services, volumes: { [volume]: {} } }));
+    return run("stack deploy --resolve-image=never --atomic --yes shop");
+  };
+  await deployVolume("old", 1);
+  cluster.pauseTasks();
+  const accepted = new Promise<void>((resolve) => cluster.onChange(resolve));
+  const outcome = deployVolume("new", 2);
+  await accepted;
+  for (const line of ["report shop_db.1b=ready", "report shop_db.1a=shutdown", "report shop_db.1b=running"])
+    cluster.play(line);
+  for (const line of ["wait 5000", "wait 5000"]) cluster.play(line);
+  failApi();
+  cluster.runTasks();
+  const { stderr } = await outcome;
+  expect(stderr).toContain("Stack shop was rolled back to revision 1, except for shop_db\n");
+  expect(stderr).toMatch(/previous data is in shop_old.*\nTo return to the previous data, run: .*\n$/);
+  expect((await readHistory())[0]).toBe("3/rollback to 1, except for shop_db/succeeded");
+  expect((await run(`${/run: skein (.*)\n$/.exec(stderr)?.[1]} --yes`)).exitCode).toBe(0);
+  expect(cluster.world.state.serviceByName("shop_db")?.spec.TaskTemplate.ContainerSpec.Mounts).toMatchObject([
+    { Source: "shop_old" },
+  ]);
+});
+
+test("prints the way back to the last success after a failed rollback", async () => {
+  for (const version of [1, 2]) await deploy(version);
+  cluster.pauseTasks();
+  const accepted = new Promise<void>((resolve) => cluster.onChange(resolve));
+  const outcome = run("stack rollback --timeout=2s shop");
+  await accepted;
+  cluster.play("wait 2000");
+  const { stderr } = await outcome;
+  expect(stderr).toMatch(/\nTo return to revision 2, .* run: skein stack rollback --to 2 shop\n$/);
+  cluster.runTasks();
+  expect((await run("stack rollback --to 2 shop")).exitCode).toBe(0);
+  expect(getImages()).toBe("api:2,web:2");
+});
+
 test("prints a command that ends the hanging release command of an earlier revision", async () => {
   await deploy(1);
   cluster.pauseTasks();

@@ -1,7 +1,9 @@
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
+import { describeKeptServices, formatExceptions, getVersion } from "../../model/stack/kept-services.ts";
 import { ApiError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { describePromotion, getTimeoutMs, printTaskWarnings, reportKeptImages } from "../service/wait.ts";
+import { escapeLine } from "../text/escape.ts";
 import { describePending, printFailureCause } from "./failure-report.ts";
 import type { RevisionOptions } from "./request.ts";
 import { formatResultTable } from "./result-table.ts";
@@ -152,19 +154,28 @@ async function reportFailure(
     const rollback = await watchUntilInterrupted(context, stack, rollbackWatcher, { limitMs });
     if (hasFailed(rollback)) return reportFailure(context, subject, rollbackWatcher, rollback);
     printWarnings(terminal, rollback.Warnings);
+    const { RollbackTo = 0, Kept = [] } = rollback;
     if (rollback.State === "succeeded")
-      terminal.warn(`Stack ${stack} was rolled back to revision ${rollback.RollbackTo}\n`);
+      terminal.warn(`Stack ${stack} was rolled back to revision ${RollbackTo}${escapeLine(formatExceptions(Kept))}\n`);
     terminal.warn(await formatResult(context, subject, rollback));
     if (rollback.State !== "succeeded") terminal.warn(describeContinuation(stack, rollback));
+    for (const line of describeKeptServices(stack, RollbackTo, Kept)) terminal.warn(`${escapeLine(line)}\n`);
     return 1;
   }
   terminal.warn(await formatResult(context, subject, revision));
   if (State !== "failed") return 1;
+  const history = await listRevisions(api, stack);
   if (Kind === "rollback") {
-    terminal.warn("Fix the cause and roll back again, or deploy a file with a working version of each service.\n");
+    // Another rollback without --to would repeat the target that has just failed.
+    const success = history.findLast((other) => other.State === "succeeded");
+    terminal.warn(
+      success === undefined || [success.Number, getVersion(success)].includes(revision.RollbackTo ?? 0)
+        ? "Fix the cause and roll back again, or deploy a file with a working version of each service.\n"
+        : `To return to revision ${success.Number}, the last one that succeeded, run: skein stack rollback --to ${success.Number} ${stack}\n`,
+    );
     return 1;
   }
-  const target = (await listRevisions(api, stack)).find(({ IsRollbackTarget }) => IsRollbackTarget);
+  const target = history.find(({ IsRollbackTarget }) => IsRollbackTarget);
   if (target !== undefined)
     terminal.warn(`To restore revision ${target.Number}, run: skein stack rollback --to ${target.Number} ${stack}\n`);
   return 1;

@@ -125,6 +125,8 @@ export interface StackRevisionSummary {
   readonly Changed: readonly string[];
   readonly Error?: string;
   readonly RollbackTo?: number;
+  /** Set if an automatic rollback has left services with data on another image or volume than `RollbackTo` has. */
+  readonly Kept?: readonly KeptService[];
   readonly SupersededBy?: number;
   /** The rollback that `Atomic` has started. It is set together with the state `failed`. */
   readonly RolledBackBy?: number;
@@ -136,6 +138,15 @@ export interface StackRevisionSummary {
   readonly Running?: readonly string[];
   /** By service name. */
   readonly Images?: Readonly<Record<string, string>>;
+}
+
+export interface KeptService {
+  readonly Name: string;
+  readonly Reason: "image" | "volume";
+  /** The volumes and host paths that the service writes to. */
+  readonly Data: readonly string[];
+  /** The volumes and host paths that the service has in the rollback's target. */
+  readonly PreviousData: readonly string[];
 }
 
 export interface StackRevisionDetails extends StackRevisionSummary {

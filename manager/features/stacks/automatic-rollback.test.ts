@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
+import { getVersion } from "../../../model/stack/kept-services.ts";
 import type { StackFile } from "./test/client.ts";
 import { StackCluster } from "./test/cluster.ts";
 
@@ -31,6 +32,26 @@ describe("a service with data", () => {
     expect(warnings).toMatch(new RegExp(`keeps the new version of service shop_db, because .*${reason}`));
     expect(cluster.runningImages).toEqual(["api:1", image, "web:1"]);
     expect(cluster.world.state.tasksOfService(cluster.getService("db").id)).toHaveLength(2);
+  });
+
+  test.each([
+    [`image=db:2 ${data}`, /Only if the previous image can read the data, run: .* --to 1 shop$/, "older image"],
+    ["volume=shop_new:/data", /previous data is in shop_data.* run: .* --to 1 shop$/, "no longer mounts shop_new"],
+  ])("with %s is an exception in the history, and a rollback asks before it restores it", async (db, hint, risk) => {
+    await cluster.deploy({ db: data, web: "" });
+    await failAtomically({ db, web: `after=db image=web:2 ${failing}` });
+    const { Notes = [] } = await cluster.admin.rollBack();
+    expect(Notes[0]).toContain("rolled back the latest deploy, except for shop_db.");
+    expect(Notes[0]).toMatch(hint);
+    expect((await cluster.admin.rollBack({ To: 1 })).Confirmations).toEqual([expect.stringContaining(risk)]);
+    const history = await cluster.admin.listRevisions();
+    expect(history.map(({ Kept }) => Kept?.map(({ Name }) => Name))).toEqual([
+      undefined,
+      undefined,
+      ["shop_db"],
+      undefined,
+    ]);
+    expect(history.map(getVersion)).toEqual([1, 2, 3, 1]);
   });
 
   test("is restored if only its environment has changed", async () => {

@@ -13,6 +13,7 @@ import { getVisibleAuthor } from "../../../authz/rbac/visible-view.ts";
 import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import { decideStep } from "../decide.ts";
 import { type Deploy, findOrigin, findRollbackTarget, getSpec, listDeploys, listRecordedServices } from "../history.ts";
+import { listKeptServices } from "../kept-services.ts";
 import { listRunningServices } from "../running-revisions.ts";
 import { describeOtherServices, describeServices } from "../service-status.ts";
 
@@ -110,6 +111,7 @@ function listSteps(view: View, { plan, revision }: Deploy): StackRevisionDetails
 function summarize(deploy: Deploy, history: History): StackRevisionSummary {
   const [{ revision, plan }, { view, caller, deploys, rollbackTarget, running, redact }] = [deploy, history];
   const origin = revision.kind === "deploy" ? undefined : findOrigin(deploy, deploys)?.revision;
+  const kept = listKeptServices(view, deploy, deploys);
   return buildResponse<StackRevisionSummary>({
     Number: revision.number,
     Kind: revision.kind,
@@ -122,6 +124,7 @@ function summarize(deploy: Deploy, history: History): StackRevisionSummary {
     Changed: listChangedNames(deploy),
     Error: revision.error && redact(revision.error),
     RollbackTo: revision.rollbackTo,
+    Kept: kept.length === 0 ? undefined : kept,
     SupersededBy: revision.supersededBy,
     RolledBackBy: revision.rolledBackBy,
     IsRollbackTarget: revision.number === rollbackTarget,

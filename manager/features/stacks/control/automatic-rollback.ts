@@ -7,7 +7,6 @@ import { isHeld } from "../../../../model/release/hold.ts";
 import { isSameRegistry } from "../../../../model/service/registry-auth.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
-import { isSame } from "../../../../model/service/spec-equality.ts";
 import type { StackFailure } from "../../../../model/stack/api.ts";
 import { listDataSources } from "../../../../model/stack/spec.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
@@ -24,6 +23,7 @@ import {
   listWrittenNames,
 } from "../history.ts";
 import { hasNewerVersion } from "../interference.ts";
+import { findDataRisk } from "../kept-services.ts";
 import { isOnSpec } from "../recorded-spec.ts";
 import { admit } from "./admit.ts";
 import { PlanRecorder } from "./record.ts";
@@ -136,23 +136,16 @@ function keepServicesWithData(
           findStackService(draft, stack, other.Name) === undefined &&
           listDataSources(other).some((source) => sources.includes(source)),
       );
-    const reason = older && findReasonToKeep(spec, older);
-    if (older === undefined || reason === undefined) continue;
+    const risk = older && findDataRisk(spec, older);
+    if (older === undefined || risk === undefined) continue;
+    const cause = risk === "volume" ? "it now keeps its data" : "the previous image may be unable to read the data";
+    const reason = `${cause} in ${sources.toSorted().join(", ")}`;
     specs.delete(older.Name);
     specs.set(spec.Name, spec);
     const instead = older.Name === spec.Name ? "" : `, and does not restore ${older.Name}`;
     warnings.push(`the rollback keeps the new version of service ${spec.Name}${instead}, because ${reason}`);
   }
   return warnings;
-}
-
-function findReasonToKeep(current: ServiceSpec, older: ServiceSpec): string | undefined {
-  const sources = listDataSources(current).toSorted();
-  const [image, olderImage] = [current, older].map(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Image);
-  if (!isSame(sources, listDataSources(older).toSorted())) return `it now keeps its data in ${sources.join(", ")}`;
-  return image === olderImage
-    ? undefined
-    : `the previous image may be unable to read the data in ${sources.join(", ")}`;
 }
 
 /**

@@ -8,6 +8,7 @@ import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { releaseLabels } from "../../../../model/release/release-command.ts";
 import { isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { describeKeptServices, formatExceptions } from "../../../../model/stack/kept-services.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { findReferencedSecretOrConfig } from "../../../store/routes.ts";
@@ -26,6 +27,7 @@ import {
   listWrittenNames,
 } from "../history.ts";
 import { describeSkippedJob, runsOnDeploy } from "../jobs.ts";
+import { listKeptServices } from "../kept-services.ts";
 import { isOnSpec } from "../recorded-spec.ts";
 import type { Proposal } from "./check.ts";
 import { listFileUses } from "./files.ts";
@@ -130,9 +132,15 @@ function checkDefaultTarget(draft: Draft, deploys: readonly Deploy[], target: De
   const { stack, revision } = last;
   const toCommand = (deploy: Deploy): string => `skein stack rollback --to ${deploy.revision.number} ${stack}`;
   if (revision.number === target.revision.number) {
-    const previous = findPreviousVersion(deploys.filter((deploy) => findRollbackOf(deploy, deploys) === undefined));
+    const [to = revision.number, kept] = [revision.rollbackTo, listKeptServices(draft, last, deploys)];
+    const result = `revision ${revision.number} has already rolled back the latest deploy${formatExceptions(kept)}`;
+    if (kept.length > 0) return [`${result}. ${describeKeptServices(stack, to, kept).join(" ")}`];
+    // The restored revision is not an older version, even if the rollback has kept a manual replica count.
+    const previous = findPreviousVersion(
+      deploys.filter((deploy) => deploy.revision.number <= to && findRollbackOf(deploy, deploys) === undefined),
+    );
     const hint = previous === undefined ? "" : `. To restore an older version, run: ${toCommand(previous)}`;
-    return [`revision ${revision.number} has already rolled back the latest deploy${hint}`];
+    return [`${result}${hint}`];
   }
   const entries = [last, target].flatMap(({ plan }) => listRecordedServices(plan));
   const getImage = ({ TaskTemplate }: ServiceSpec): string => TaskTemplate.ContainerSpec.Image;

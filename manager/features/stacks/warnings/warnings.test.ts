@@ -71,6 +71,7 @@ test("gives a deploy, a rollback and their dry runs the same warnings between th
   await fc.assert(property, { numRuns: Number(process.env["RUNS"] ?? 40), seed: Number(process.env["SEED"] ?? 1) });
   for (const text of [
     "older data",
+    "older image",
     "is removed",
     "Removing route",
     "standby",
@@ -119,6 +120,33 @@ test.each<[string, StackFile, StackFile]>([
 ])("does not warn about %s, in either direction", async (_, before, after) => {
   await cluster.deploy(before);
   expect([(await cluster.deploy(after, { Prune: true })).Warnings, (await rollBack()).Warnings]).toEqual([[], []]);
+});
+
+describe("an older image", () => {
+  const db = (tag: number, mount = pg("data")): string => `image=db:${tag} ${mount}`;
+  const downgrade = [expect.stringMatching(/shop_db returns to the older image db:7, .* in data: if db:8 has/)];
+
+  test.each<[string, StackFile]>([
+    ["the same service", { db: db(8) }],
+    ["a renamed service", { pg: db(8) }],
+  ])("on the data of %s needs a confirmation, but the repeated upgrade does not", async (_, upgrade) => {
+    await cluster.deploy({ db: db(7) });
+    expect((await cluster.deploy(upgrade, { Prune: true })).Warnings).toEqual([]);
+    expect(await preview({ db: db(7) }, { Prune: true })).toEqual(downgrade);
+    expect(await rollBack()).toMatchObject({ Warnings: downgrade, Confirmations: downgrade });
+    expect(await preview(upgrade, { Prune: true })).toEqual([]);
+  });
+
+  test("is recognized after its revision has left the history", async () => {
+    await cluster.deploy({ db: db(7), web: "" });
+    for (let tag = 2; tag < 13; tag += 1) await cluster.deploy({ db: db(8), web: `image=web:${tag}` });
+    expect(await preview({ db: db(7), web: "" })).toEqual(downgrade);
+  });
+
+  test("gets no warning without a writable volume", async () => {
+    for (const tag of [7, 8]) await cluster.deploy({ db: db(tag, "") });
+    expect((await rollBack()).Warnings).toEqual([]);
+  });
 });
 
 describe("manual change", () => {

@@ -3,6 +3,7 @@ import { getLimitWarnings } from "../../../../model/service/unsupported-limits.t
 import type { Context } from "../../../control/context.ts";
 import { checkWithFeatures } from "../../../control/service/service.ts";
 import { createDraft } from "../../../store/draft.ts";
+import { listDowngrades } from "./images.ts";
 import { listLeftServices } from "./left-services.ts";
 import { listOverwrittenChanges } from "./manual-changes.ts";
 import { listRevertedSecrets } from "./secrets.ts";
@@ -26,9 +27,10 @@ export function* listWarnings(
   unlisted: readonly string[],
   context: Context,
 ): Pausable<TransitionWarnings> {
-  const data = listAbandonedData(transition);
+  const [data, downgrades] = [listAbandonedData(transition), listDowngrades(transition)];
   const warnings = [
     ...data.map(({ warning }) => warning),
+    ...downgrades,
     ...(yield* listLostSettings(transition)),
     ...listRevertedSecrets(transition),
     ...(yield* listOverwrittenChanges(transition)),
@@ -37,7 +39,10 @@ export function* listWarnings(
       yield* flatMapPausably(transition.changed, (service) => checkFinalSpec(transition, service, context)),
     ),
   ];
-  return { warnings, confirmations: data.flatMap(({ warning, isSwitch }) => (isSwitch ? [warning] : [])) };
+  return {
+    warnings,
+    confirmations: [...data.flatMap(({ warning, isSwitch }) => (isSwitch ? [warning] : [])), ...downgrades],
+  };
 }
 
 /** Runs the checks of `service update` as if this service were the last one that the revision writes. */

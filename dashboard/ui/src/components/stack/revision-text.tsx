@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import type { StackRevisionState, StackRevisionSummary } from "../../../../../model/stack/api.ts";
+import { formatExceptions, getVersion } from "../../../../../model/stack/kept-services.ts";
 import { getStackPath } from "../../data/navigation.ts";
 import { Badge, type Tone } from "../common.tsx";
 
@@ -43,14 +44,13 @@ function isMixed(history: readonly StackRevisionSummary[]): boolean {
 export function isRestorable({ revision, history }: RevisionProps): boolean {
   const last = history.at(-1);
   if (revision.State !== "succeeded" || revision.Number === last?.Number) return false;
-  const getVersion = (each: StackRevisionSummary): number => each.RollbackTo ?? each.Number;
   return last?.State !== "succeeded" || getVersion(revision) !== getVersion(last);
 }
 
-export function describeAction({ Kind, RollbackTo, By }: StackRevisionSummary): string {
+export function describeAction({ Kind, RollbackTo, Kept, By }: StackRevisionSummary): string {
   const action = {
     deploy: "deploy",
-    rollback: `rollback to revision ${RollbackTo}`,
+    rollback: `rollback to revision ${RollbackTo}${formatExceptions(Kept)}`,
     import: "changes by other commands",
   }[Kind];
   return By === undefined ? action : `${action} by ${By}`;

@@ -1,0 +1,27 @@
+import type { KeptService, StackRevisionSummary } from "./api.ts";
+
+/** Returns a suffix such as ", except for shop_db" for a rollback that has kept services. */
+export function formatExceptions(kept: readonly KeptService[] = []): string {
+  return kept.length === 0 ? "" : `, except for ${kept.map(({ Name }) => Name).join(", ")}`;
+}
+
+/** Returns sentences that state what each kept service runs, and how to restore the rest of revision `to`. */
+export function describeKeptServices(stack: string, to: number, kept: readonly KeptService[]): readonly string[] {
+  const states = kept.map(({ Name, Reason, Data, PreviousData }) => {
+    if (Reason === "image")
+      return `Service ${Name} keeps its new image, because the previous image may be unable to read the data in ${Data.join(", ")}.`;
+    const left = PreviousData.filter((source) => !Data.includes(source));
+    const previous = left.length === 0 ? "" : ` Its previous data is in ${left.join(", ")}, and was not copied.`;
+    return `Service ${Name} now keeps its data in ${Data.join(", ")}.${previous}`;
+  });
+  const command = `skein stack rollback --to ${to} ${stack}`;
+  const advice = kept.some(({ Reason }) => Reason === "image")
+    ? `Fix the cause, and deploy again. Only if the previous image can read the data, run: ${command}`
+    : `To return to the previous data, run: ${command}`;
+  return kept.length === 0 ? [] : [...states, advice];
+}
+
+/** Returns a number that revisions with the same version share. A rollback that has kept services is a version of its own. */
+export function getVersion({ Number: number, RollbackTo = number, Kept }: StackRevisionSummary): number {
+  return Kept === undefined ? RollbackTo : number;
+}
