@@ -175,3 +175,9 @@ test("does not report the failure of a task from before a restore", () => {
   const [slot] = computeConvergence({ target, service: service(two), tasks, nodes }).slots;
   expect([slot.state, slot.error, slot.crash]).toEqual(["starting", "", undefined]);
 });
+
+test("does not show why an earlier task of the slot was waiting", () => {
+  const tasks = [task("1 shutdown pending node-is-down"), task("1 running starting")];
+  const input = { target: { id: "s" }, service: service({ Replicated: { Replicas: 1 } }), tasks, nodes };
+  expect(computeConvergence(input).slots).toMatchObject([{ error: "" }]);
+});

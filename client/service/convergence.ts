@@ -268,7 +268,12 @@ function buildReplicaStatus(tasks: readonly Task[], restartsOnExit: boolean): Om
     ...(isPulling && { pullProgress: message }),
     ...(imageWarning !== undefined && { imageWarning }),
     ...(volumeWarning !== undefined && { volumeWarning }),
-    error: tasks.map((task) => task.Status.Err ?? "").find((error) => error !== "") ?? "",
+    // A task that was replaced while it waited keeps its last reason, which no longer applies.
+    error:
+      tasks
+        .filter((task) => task === newest || isActive(task) || exitedStates.includes(task.Status.State))
+        .map((task) => task.Status.Err ?? "")
+        .find((error) => error !== "") ?? "",
     isRunning,
     hasFailedPermanently,
   };

@@ -13,6 +13,7 @@ import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { targetSettings } from "../backups/control/test/simulation.ts";
 import { getOldNodeWarnings } from "./compat/old-nodes.ts";
+import { explainChecks } from "./problems.ts";
 import { getMemberWarnings } from "./spec-warnings.ts";
 
 const pass: CheckResult = { isPassing: true, output: "" };
@@ -150,4 +151,12 @@ test("advises no restore for one lost member of a set that is backed up through 
   );
   expect(errors).toEqual([expect.stringContaining("skein volume forget")]);
   expect(errors.join()).not.toContain("--from-backup");
+});
+
+test("explains a failing check before its alert is due", () => {
+  report({ ready: pass, primary: fail }, { ready: fail, primary: fail });
+  expect(explainChecks(script.world.state, getService(), script.world.now).Warnings).toEqual([
+    expect.stringMatching(/^A task of db is not ready: .*HTTP 503$/),
+    expect.stringMatching(/^db has no primary: /),
+  ]);
 });

@@ -1,5 +1,5 @@
 import type { Feature } from "../feature.ts";
-import { findCheckProblems } from "./problems.ts";
+import { explainChecks, findCheckProblems } from "./problems.ts";
 import { getMemberWarnings } from "./spec-warnings.ts";
 
 /** Sends the `ready` and `primary` checks to the nodes, and reports their failures. The planner uses the results. */
@@ -7,5 +7,6 @@ export const checks: Feature = {
   loadManager: () => import("./manager.ts"),
   getSpecWarnings: getMemberWarnings,
   findServiceProblems: findCheckProblems,
+  explain: explainChecks,
   loadMetrics: () => import("./api/metrics.ts"),
 };

@@ -1,6 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
 import type { Problem } from "../../../model/api/live.ts";
+import type { Explanation } from "../../../model/api/responses.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNodeName } from "../../../model/node/description.ts";
@@ -35,6 +36,13 @@ export function findCheckProblems(view: View, service: Service, now: Instant): r
     ...(unready ? [toProblem("unready", unready)] : []),
     ...(primaryFinding ? [toProblem("primary", primaryFinding)] : []),
   ];
+}
+
+/** A user who asks needs the answer at once, so this lists the problems that are still within their grace period. */
+export function explainChecks(view: View, service: Service, now: Instant): Pick<Explanation, "Warnings"> {
+  const due = new Set(findCheckProblems(view, service, now).map(({ id }) => id));
+  const early = findCheckProblems(view, service, now + graceMs.unready).filter(({ id }) => !due.has(id));
+  return early.length === 0 ? {} : { Warnings: early.map(({ title, cause }) => `${title}: ${cause}`) };
 }
 
 function checkReadiness(view: View, name: string, running: readonly Task[], now: Instant): Finding | undefined {
