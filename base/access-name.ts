@@ -16,3 +16,8 @@ export function validateStackName(stack: string): string | undefined {
   if (/^[a-zA-Z0-9][\w-]{0,62}$/.test(stack)) return undefined;
   return `invalid stack name "${stack.slice(0, 100)}": must be a single name of 1 to 63 letters, digits, _ or -`;
 }
+
+/** Validates a stack in a grant, where `STACK--*` stands for the previews of a stack. */
+export function validateGrantedStack(stack: string): string | undefined {
+  return validateStackName(stack.replace(/(?<=.)--\*$/, ""));
+}

@@ -1,4 +1,4 @@
-import { validateStackName } from "../../base/access-name.ts";
+import { validateGrantedStack } from "../../base/access-name.ts";
 import { nanosPerUnit, parseDurationNanos } from "../../base/duration.ts";
 import { CliError } from "../../client/error.ts";
 import type { Whoami } from "../../model/api/responses.ts";
@@ -8,7 +8,11 @@ import { boolFlag, type Flag, type FlagValues, parsedListFlag } from "../flag.ts
 /** Flags that set a grant's permissions and expiry. */
 export const permissionFlags = {
   role: singleValueFlag('Role to grant ("view", "deploy", "admin")', "role", parseRole),
-  stack: parsedListFlag(parseStack, "Restrict access to this stack (can be repeated)", { placeholder: "name" }),
+  stack: parsedListFlag(
+    parseStack,
+    "Restrict access to this stack, or to its previews with 'NAME--*' (can be repeated)",
+    { placeholder: "name" },
+  ),
   privileged: boolFlag("Allow the deploy role to use options that give root access to nodes, such as bind mounts"),
   expires: singleValueFlag("Time until the grant expires, such as 12h or 90d", "duration", parseLifetime),
 };
@@ -58,13 +62,13 @@ function parseRole(text: string): AccessRole {
 }
 
 function parseStack(text: string): string {
-  const problem = validateStackName(text);
+  const problem = validateGrantedStack(text);
   if (problem !== undefined) throw new CliError(problem);
   return text;
 }
 
 /** Parses a duration to nanoseconds. Unlike Go durations, it may include days: "90d", "1d12h". */
-function parseLifetime(text: string): number {
+export function parseLifetime(text: string): number {
   const [, days = "0", rest = ""] = /^(?:(\d{1,5})d)?(.*)$/s.exec(text) ?? [];
   const nanos = rest === "" ? 0 : parseDurationNanos(rest);
   const totalNanos = nanos === undefined || nanos < 0 ? 0 : Number(days) * 24 * (nanosPerUnit["h"] ?? 0) + nanos;

@@ -15,6 +15,7 @@ import type { BuildOptions, BuiltImages } from "../build/build-stack.ts";
 import { type Context, command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { composeFlags, createDataReader, loadFiles } from "./files.ts";
+import { previewFlags, toPreviewOptions } from "./preview-flags.ts";
 import { openProjectFiles } from "./project-files.ts";
 import { findPrompt } from "./prompt.ts";
 import { revisionFlags } from "./revision-flags.ts";
@@ -23,6 +24,7 @@ import { findCaller } from "./viewer.ts";
 const flags = {
   ...revisionFlags,
   ...composeFlags,
+  ...previewFlags,
   atomic: boolFlag(
     "If the deploy fails, restore the stack's previous state, except that a healthy service with data keeps its new image",
   ),
@@ -59,8 +61,9 @@ export const deploy = command({
     if (!["always", "changed", "never"].includes(values["resolve-image"] ?? "always")) {
       throw new CliError(`invalid option ${values["resolve-image"]} for flag --resolve-image`);
     }
-    const files = await loadFiles(context, values, { stack: input });
-    const stack = input ?? getStackName(files.compose);
+    const preview = toPreviewOptions(values);
+    const files = await loadFiles(context, values, { stack: input, preview: values.preview });
+    const stack = input === undefined || preview !== undefined ? getStackName(files.compose) : input;
     const loaded = await resolveLocalMounts(context, files, stack);
     const { compose, disabled, warnings } = loaded;
     for (const note of loaded.notes) context.terminal.warn(`note: ${note}\n`);
@@ -80,6 +83,8 @@ export const deploy = command({
       throw new CliError(
         "--dry-run requires the deploy role, because the view role cannot read some of the values that a dry run compares",
       );
+    const previews = preview && (await import("./preview-deploy.ts"));
+    if (preview && values["dry-run"] !== true) await previews?.reservePreview(context, stack, preview);
     const builds = await buildImages(context, loaded, {
       stack,
       isDryRun: values["dry-run"] === true,
@@ -94,11 +99,14 @@ export const deploy = command({
       strayKeyServices: loaded.strayKeyServices,
       plan,
       options: values,
+      ...(preview && { preview }),
       builtImages: builds,
       confirm: findPrompt(context, values.yes),
       ...(values["with-registry-auth"] && { getRegistryAuth }),
     };
-    return values["dry-run"] === true ? printPreview(context, request) : deployStack(context, request);
+    return values["dry-run"] === true
+      ? printPreview(context, request)
+      : (previews?.deployPreview ?? deployStack)(context, request);
   },
 });
 

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
+import { getPreviewStack, previewFileName } from "../../base/preview.ts";
 import { parseDotenv } from "../../client/compose/load/dotenv.ts";
 import { type LoadResult, loadCompose } from "../../client/compose/load/loader.ts";
 import { createParseBudget } from "../../client/compose/load/parse-budget.ts";
@@ -33,13 +34,15 @@ interface LoadOptions {
   /** The stack name from the command line. It overrides the name in the files. */
   readonly stack?: string | undefined;
   readonly skipInterpolation?: boolean;
+  /** The name of a preview. The result then has the preview's stack name. */
+  readonly preview?: string | undefined;
 }
 
 /** Loads compose files and the files that they reference. The shell's environment overrides .env and --env-file. */
 export async function loadFiles(
   context: FileContext,
   values: FlagValues<typeof composeFlags>,
-  { stack, skipInterpolation = false }: LoadOptions = {},
+  { stack, skipInterpolation = false, preview }: LoadOptions = {},
 ): Promise<LoadResult> {
   const { directory } = context;
   const input = values["compose-file"].flatMap((name) => name.split(",")).filter((name) => name !== "");
@@ -48,7 +51,7 @@ export async function loadFiles(
   const first = names[0] ?? "-";
   const projectDirectory = first === "-" ? directory : dirname(resolve(directory, first));
   const files: { name: string; path: string; text: string }[] = [];
-  for (const name of names) {
+  for (const name of preview === undefined ? names : withPreviewFile(names, directory, projectDirectory)) {
     const path = resolve(directory, name);
     const text = name === "-" ? decodeText(await readStdin()) : readText(path);
     if (text === undefined) throw new CliError(`${name}: no such file`);
@@ -60,10 +63,10 @@ export async function loadFiles(
   const profiles = values.profile.length > 0 ? values.profile : [variables["COMPOSE_PROFILES"] ?? ""];
   const envFiles = values["env-file"].map((name) => resolve(directory, name));
   const defaultEnvFile = join(projectDirectory, ".env");
-  return loadCompose({
+  const request = {
     files,
     directory: projectDirectory,
-    variables,
+    variables: preview === undefined ? variables : { ...variables, SKEIN_PREVIEW: preview },
     profiles: profiles.flatMap((name) => name.split(",")).map((name) => name.trim()),
     readText,
     replacedEnvFile: envFiles.every((path) => path === defaultEnvFile) ? undefined : defaultEnvFile,
@@ -71,7 +74,22 @@ export async function loadFiles(
     skipInterpolation,
     defersUnsupportedKeys: !skipInterpolation,
     warnings,
-  });
+  };
+  if (preview === undefined) return loadCompose(request);
+  const parent = stack ?? loadCompose({ ...request, warnings: [] }).compose.name;
+  // The caller reports a missing name.
+  if (parent === undefined) return loadCompose(request);
+  const name = getPreviewStack(parent, preview);
+  const loaded = loadCompose({ ...request, stack: name });
+  return { ...loaded, compose: { ...loaded.compose, name } };
+}
+
+/** Appends the preview file, if the project has one and the command does not name it. */
+function withPreviewFile(names: readonly string[], directory: string, projectDirectory: string): readonly string[] {
+  const paths = [previewFileName, previewFileName.replace(".yml", ".yaml")].map((name) => join(projectDirectory, name));
+  const path = paths.find((each) => existsSync(each));
+  if (path === undefined || names.some((name) => paths.includes(resolve(directory, name)))) return names;
+  return [...names, relative(directory, path)];
 }
 
 /**

@@ -2,17 +2,28 @@ import { type Api, ignoreNotFound } from "../../client/api/api.ts";
 import { encodeFilters } from "../../client/api/filters.ts";
 import { namespaceLabel } from "../../client/compose/convert/stack-plan.ts";
 import { isStopped } from "../../client/service/convergence.ts";
+import { formatTimeLeft, mayBePreview, previewsPath, sortWithPreviews } from "../../client/stack/previews.ts";
 import { listRevisions } from "../../client/stack/revisions.ts";
-import { compareNatural } from "../../client/text/strings.ts";
 import type { Service } from "../../model/api/responses.ts";
+import type { PreviewSummary } from "../../model/stack/preview.ts";
 import { command } from "../command.ts";
 import { formatFlag, printList } from "../template/list.ts";
+
+const titles = {
+  Name: "NAME",
+  Services: "SERVICES",
+  Stopped: "STOPPED",
+  Status: "STATUS",
+  Parent: "PREVIEW OF",
+  Expires: "EXPIRES",
+  URL: "URL",
+};
 
 export const list = command({
   usage: "stack ls [OPTIONS]",
   summary: "List stacks",
   about:
-    "List stacks and the number of services in each stack. A STATUS column appears if the latest revision of a stack has not succeeded.",
+    "List stacks and the number of services in each stack. A STATUS column appears if the latest revision of a stack has not succeeded. Previews follow their parent, with their URL and the time until they expire.",
   examples: [
     ["skein stack ls", "List all stacks"],
     ["skein stack ls --format '{{.Name}} {{.Services}}'", "Show the name and service count without headers"],
@@ -32,16 +43,23 @@ export const list = command({
       await Promise.all(stacks.map(async (name) => [name, await readStatus(api, name)] as const)),
     );
     const showsStatus = [...statuses.values()].some((status) => status !== "");
-    const rows = [...servicesByStack]
-      .toSorted(([left], [right]) => compareNatural(left, right))
-      .map(([name, stackServices]) => ({
+    const previews = stacks.some(mayBePreview) ? await listPreviews(api, stacks) : [];
+    const rows = sortWithPreviews(stacks, previews).map((name) => {
+      const stackServices = servicesByStack.get(name) ?? [];
+      return {
         Name: name,
         Services: String(stackServices.length),
         ...(showsStatus && { Status: statuses.get(name) ?? "" }),
         ...(showsStopped && { Stopped: String(stackServices.filter(isStopped).length) }),
-      }));
-    const titles = { Name: "NAME", Services: "SERVICES", Stopped: "STOPPED", Status: "STATUS" };
-    const table = `{{.Name}}\t{{.Services}}${showsStopped ? "\t{{.Stopped}}" : ""}${showsStatus ? "\t{{.Status}}" : ""}`;
+        ...(previews.length > 0 && describePreview(previews.find(({ Name }) => Name === name))),
+      };
+    });
+    const table = [
+      "{{.Name}}\t{{.Services}}",
+      ...(showsStopped ? ["{{.Stopped}}"] : []),
+      ...(showsStatus ? ["{{.Status}}"] : []),
+      ...(previews.length > 0 ? ["{{.Parent}}\t{{.Expires}}\t{{.URL}}"] : []),
+    ].join("\t");
     printList(terminal, { titles, table, rows }, values);
     return 0;
   },
@@ -51,4 +69,14 @@ export const list = command({
 async function readStatus(api: Api, stack: string): Promise<string> {
   const last = (await ignoreNotFound(listRevisions(api, stack)))?.at(-1);
   return last === undefined || last.State === "succeeded" ? "" : `revision ${last.Number} ${last.State}`;
+}
+
+async function listPreviews(api: Api, stacks: readonly string[]): Promise<readonly PreviewSummary[]> {
+  const previews = await ignoreNotFound(api.get<readonly PreviewSummary[]>(previewsPath));
+  return previews?.filter(({ Name }) => stacks.includes(Name)) ?? [];
+}
+
+function describePreview(preview: PreviewSummary | undefined): Readonly<Record<"Parent" | "Expires" | "URL", string>> {
+  if (preview === undefined) return { Parent: "", Expires: "", URL: "" };
+  return { Parent: preview.Parent, Expires: `in ${formatTimeLeft(preview)}`, URL: preview.URLs.join(", ") };
 }

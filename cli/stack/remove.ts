@@ -1,4 +1,5 @@
 import { withAuthWarnings } from "../../client/service/auth-warnings.ts";
+import { waitForRemoval } from "../../client/stack/previews.ts";
 import { removeStack, waitForTasks } from "../../client/stack/remove.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
@@ -7,7 +8,7 @@ export const remove = command({
   usage: "stack rm [OPTIONS] STACK [STACK...]",
   summary: "Remove one or more stacks",
   about:
-    "Remove the services, secrets, configs and networks of one or more stacks. Volumes are not removed. Use --detach=false to wait until the tasks have stopped.",
+    "Remove the services, secrets, configs and networks of one or more stacks. Volumes are not removed, except those of a preview. Use --detach=false to wait until the tasks have stopped.",
   examples: [
     ["skein stack rm shop", "Remove a stack"],
     ["skein stack rm --detach=false shop", "Remove a stack and wait for its tasks to stop"],
@@ -21,7 +22,8 @@ export const remove = command({
       for (const stack of stacks) {
         const outcome = await removeStack(context, stack);
         if (outcome === "failed") exitCode = 1;
-        if (outcome === "removed" && values.detach === false) await waitForTasks(context, stack);
+        if (outcome !== "removed" || values.detach !== false) continue;
+        if ((await waitForRemoval(context, stack)) === undefined) await waitForTasks(context, stack);
       }
       return exitCode;
     }),

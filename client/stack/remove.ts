@@ -7,6 +7,7 @@ import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { waitFor } from "../wait.ts";
+import { findPreview, getPreviewPath, mayBePreview } from "./previews.ts";
 
 /** The maximum number of attempts to remove the stack's objects. */
 const maxRounds = 3;
@@ -17,6 +18,7 @@ const maxRounds = 3;
  */
 export async function removeStack(context: ClientContext, stack: string): Promise<"removed" | "deployed" | "failed"> {
   const { api, terminal } = context;
+  if (mayBePreview(stack) && (await removePreview(context, stack))) return "removed";
   const seenIds = new Set<string>();
   let failures: readonly string[] = [];
   for (let rounds = 0; ; rounds += 1) {
@@ -36,6 +38,15 @@ export async function removeStack(context: ClientContext, stack: string): Promis
   if (failures.length === 0) return "removed";
   terminal.warn(`Failed to remove some resources from stack: ${stack}\n`);
   return "failed";
+}
+
+/** Returns false if the stack is not a preview. The managers finish the removal in the background. */
+async function removePreview({ api, terminal }: ClientContext, stack: string): Promise<boolean> {
+  if ((await ignoreNotFound(api.delete(getPreviewPath(stack)).then(() => true))) === undefined) return false;
+  terminal.printLine(`Removing preview ${stack} with its volumes and images`);
+  const hosts = (await findPreview(api, stack))?.WaitingFor ?? [];
+  if (hosts.length > 0) terminal.printLine(`The removal finishes when these nodes are back: ${hosts.join(", ")}`);
+  return true;
 }
 
 interface StackObject {

@@ -1,5 +1,6 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { messageLengthMax, StackDeployRequest, StackRollbackRequest } from "../../model/stack/api.ts";
+import type { PreviewOptions } from "../../model/stack/preview.ts";
 import type { PinnedImage } from "../api/image.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { getObjectName, type NetworkRequest, type StackPlan } from "../compose/convert/stack-plan.ts";
@@ -36,6 +37,8 @@ export interface StackRequest extends Review {
     readonly strict?: boolean | undefined;
     readonly "resolve-image"?: string | undefined;
   };
+  /** Set if the stack is deployed as a preview. */
+  readonly preview?: PreviewOptions;
   /** The images that this deploy has built, keyed by normalized name. */
   readonly builtImages?: ReadonlyMap<string, BuiltImage>;
   /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
@@ -97,6 +100,7 @@ export function toDeployBody(deployment: Deployment): DeployBody {
       Configs: listExternal("configs"),
     },
     ...(StackNames !== undefined && { StackNames }),
+    ...(deployment.preview && { Preview: deployment.preview }),
   };
 }
 

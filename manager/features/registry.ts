@@ -9,6 +9,7 @@ import { ingress } from "./ingress/feature.ts";
 import { logs } from "./logs/feature.ts";
 import { monitoring } from "./monitoring/feature.ts";
 import { moves } from "./moves/feature.ts";
+import { previews } from "./previews/feature.ts";
 import { redundancy } from "./redundancy/feature.ts";
 import { releases } from "./releases/feature.ts";
 import { restarts } from "./restarts/feature.ts";
@@ -34,6 +35,7 @@ export const features: readonly Feature[] = [
   stacks,
   addresses,
   checks,
+  previews,
 ];
 
 export function loadManagerFeatures(): Promise<readonly ManagerFeature[]> {

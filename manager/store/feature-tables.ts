@@ -85,6 +85,9 @@ export abstract class FeatureView {
   stack(name: string): Stack | undefined {
     return this.get("stack", name);
   }
+  stacks(): Iterable<Stack> {
+    return this.all("stack");
+  }
   stackPlan(id: string): StackPlan | undefined {
     return this.get("stackPlan", id);
   }

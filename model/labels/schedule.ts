@@ -85,12 +85,13 @@ export function scanDueTimes(
   return { last, next: next?.getTime() };
 }
 
-const scheduleLabel = "skein.schedule";
+export const scheduleLabel = "skein.schedule";
+export const suspendScheduleLabel = "skein.schedule.suspend";
 const optionLabels = {
   timezone: "skein.schedule.timezone",
   overlap: "skein.schedule.overlap",
   misfire: "skein.schedule.misfire",
-  suspend: "skein.schedule.suspend",
+  suspend: suspendScheduleLabel,
 } as const;
 const options: readonly string[] = Object.values(optionLabels);
 export const scheduleLabels: readonly string[] = [scheduleLabel, ...options];

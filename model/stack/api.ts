@@ -1,6 +1,7 @@
 import type { NetworkSpec } from "../network/network.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import type { PreviewOptions } from "./preview.ts";
 
 /*
  * The routes under /skein/v1/stacks/{name}:
@@ -60,6 +61,8 @@ export interface StackDeployRequest<Spec = unknown, Network = unknown>
   readonly Keep?: { readonly [Kind in "Services" | "Networks" | "Secrets" | "Configs"]?: readonly string[] };
   /** The DNS names to reserve for the stack. */
   readonly StackNames?: readonly string[];
+  /** Creates the stack as a preview. Every deploy of an existing preview renews it, even without this field. */
+  readonly Preview?: PreviewOptions;
 }
 
 export interface StackPartResponse {

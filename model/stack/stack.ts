@@ -14,6 +14,7 @@ import type {
   StackRevisionSummary,
 } from "./api.ts";
 import type { DeployStep } from "./order.ts";
+import type { Preview } from "./preview.ts";
 
 /** The history of a stack, whose name is the ID. Every step of a deploy writes this row, so it holds no specs. */
 export interface Stack {
@@ -21,6 +22,8 @@ export interface Stack {
   readonly meta: Meta;
   /** Oldest first. Only the last revision can be unfinished. Empty while the first revision is being stored. */
   readonly revisions: readonly StackRevision[];
+  /** The row of a preview outlives its services and revisions, until its volumes are deleted. */
+  readonly preview?: Preview;
 }
 
 export interface StackRevision {
@@ -112,6 +115,7 @@ export interface StackSpec {
 
 export interface StackView {
   stack(name: string): Stack | undefined;
+  stacks(): Iterable<Stack>;
   stackPlan(id: string): StackPlan | undefined;
   stackSpec(id: string): StackSpec | undefined;
   stackSpecs(): Iterable<StackSpec>;

@@ -4,11 +4,12 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { AuthorizationError } from "../../authz/rbac/errors.ts";
+import { withPreviews } from "../../authz/rbac/previews.ts";
 import { createNameRedactor } from "../../authz/rbac/redact-names.ts";
 import { getOwner, withOwnerLabel } from "../../authz/rbac/stack-owner.ts";
 import { getVisibleAuthor, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
 import type { CommittedChange, ManagerBackend, ReadBackend, SwarmEvent } from "../backend.ts";
-import type { ClusterRoute } from "../call.ts";
+import type { Call, ClusterRoute } from "../call.ts";
 import { readCallerName } from "../compat/forwarded-call.ts";
 import { withSubmit } from "../forwarding/presumed-leader.ts";
 
@@ -20,7 +21,8 @@ export function withAuthorization(route: ClusterRoute): ClusterRoute {
   const { read } = route;
   return {
     ...route,
-    handle: (manager, call) => {
+    handle: (manager, received) => {
+      const call = withCurrentPreviews(received, manager);
       const { caller } = call;
       const managerWithAuthor = withSubmit(manager, (command, signal) =>
         manager.submit({ ...command, ...getAuthor(caller) }, signal),
@@ -31,12 +33,18 @@ export function withAuthorization(route: ClusterRoute): ClusterRoute {
       );
     },
     ...(read !== undefined && {
-      read: (rows, call) => {
+      read: (rows, received) => {
+        const call = withCurrentPreviews(received, rows);
         const { caller } = call;
         return read(caller.role === "admin" ? rows : restrictReads(caller, rows), call);
       },
     }),
   };
+}
+
+/** The manager that has authenticated the caller may have had an older state. */
+function withCurrentPreviews(call: Call, rows: ReadBackend): Call {
+  return call.caller.stacks === undefined ? call : { ...call, caller: withPreviews(call.caller, rows.view()) };
 }
 
 function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {

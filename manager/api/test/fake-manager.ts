@@ -126,6 +126,7 @@ export class FakeManager implements ManagerBackend {
       backupTargets: () => this.tables.backupTarget.values(),
       stack: (name) => this.tables.stack.get(name),
       stackPlan: (id) => this.tables.stackPlan.get(id),
+      stacks: () => this.tables.stack.values(),
       stackSpec: (id) => this.tables.stackSpec.get(id),
       stackSpecs: () => this.tables.stackSpec.values(),
       standby: (id) => this.tables.standby.get(id),

@@ -1,5 +1,7 @@
+import { isPreviewScope } from "../../../base/preview.ts";
 import type { Permissions } from "../../../model/cluster/access.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
+import type { PreviewAccess } from "./previews.ts";
 
 /**
  * Whether the permissions grant access to the stack. The name "" stands for objects outside of any stack. Callers that
@@ -24,6 +26,9 @@ export function toVisibleImage(permissions: Permissions, image: StoredImage): St
  * Returns the stack to use if a request has no `stack` parameter. Returns undefined if the caller is limited to a list
  * of several stacks, because the choice would be ambiguous.
  */
-export function getDefaultStack({ stacks = [""] }: Permissions): string | undefined {
-  return stacks.length === 1 ? stacks[0] : undefined;
+export function getDefaultStack({
+  stacks = [""],
+  grantedStacks = stacks,
+}: Permissions & PreviewAccess): string | undefined {
+  return grantedStacks.length === 1 ? grantedStacks.find((stack) => !isPreviewScope(stack)) : undefined;
 }

@@ -5,6 +5,7 @@ import { getStackName } from "../../../model/image/lookup.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { listConfigs } from "../../../model/release/hold.ts";
 import type { Service, TaskConfig } from "../../../model/service/service.ts";
+import { findPreview } from "../../../model/stack/preview.ts";
 import { permissionError } from "./errors.ts";
 import { isOwnVolume } from "./own-names.ts";
 import { listSpecPrivileges } from "./privileges.ts";
@@ -32,7 +33,11 @@ function listAutomaticRollbackTarget({ spec, previousSpec, updateStatus }: Servi
 export function requireOwnData(caller: Caller, service: Service, volumes: readonly string[], all: View): void {
   if (caller.stacks === undefined || caller.privileged === true) return;
   const stacks = listStacks(all);
-  const otherStackVolume = volumes.find((source) => !isOwnVolume(getStackName(service.spec.Labels), source, stacks));
+  const preview = findPreview(all, service.spec.Labels);
+  // Such a preview cannot mount its parent's volumes, but it receives their backups.
+  const parents = preview?.parentData !== undefined && caller.stacks.includes(preview.parent) ? [preview.parent] : [];
+  const owners = [getStackName(service.spec.Labels), ...parents];
+  const otherStackVolume = volumes.find((source) => !owners.some((stack) => isOwnVolume(stack, source, stacks)));
   if (otherStackVolume !== undefined)
     throw permissionError(
       caller,

@@ -163,6 +163,7 @@ export class VisibleView implements View {
   };
   unfinishedBackupRuns: View["unfinishedBackupRuns"] = () => [...this.backupRuns()].filter(isUnfinished);
   stack: View["stack"] = (name) => (coversStack(this.#permissions, name) ? this.#all.stack(name) : undefined);
+  stacks: View["stacks"] = () => [...this.#all.stacks()].filter(({ id }) => coversStack(this.#permissions, id));
   /** Plans and their specs contain registry credentials and the values of environment variables. */
   stackPlan: View["stackPlan"] = () => undefined;
   stackSpec: View["stackSpec"] = () => undefined;

@@ -13,7 +13,7 @@ import { deployRoutes, requireStackAccess, rollbackRoute } from "./api/deploy-ro
 import { advance, endRevision } from "./control/advance.ts";
 import type { DeployRequest, RequestOptions } from "./control/request.ts";
 import { restoreService } from "./control/restore-service.ts";
-import { putRevision } from "./control/retention.ts";
+import { forgetStack, putRevision } from "./control/retention.ts";
 import type { RollbackRequest } from "./control/rollback.ts";
 import { submitRevision } from "./control/submit.ts";
 import { getDeploy } from "./history.ts";
@@ -27,6 +27,8 @@ type StackCommand =
   | { readonly kind: "restartStackTimeout"; readonly id: string }
   /** Sent by the controller if the planner has rejected the result of a step. */
   | { readonly kind: "failStackRevision"; readonly id: string; readonly revision: number; readonly error: string }
+  /** Drops the history of a stack whose services are removed in the same command. */
+  | { readonly kind: "forgetStack"; readonly id: string }
   /** A step of the rollback to the stack's revision `to`. */
   | {
       readonly kind: "restoreStackService";
@@ -51,7 +53,8 @@ declare module "../../../model/cluster/command.ts" {
 export const commands: CommandTable<StackCommand> = {
   deployStack: {
     routes: deployRoutes,
-    access,
+    // The command `deployPreview` authorizes the deploy of a preview, which may not exist yet.
+    access: (command, caller) => command.preview === undefined && access(command, caller),
     audit: createAuditRule("deploy"),
     isCompound: true,
     apply: submitRevision,
@@ -88,6 +91,14 @@ export const commands: CommandTable<StackCommand> = {
       const revision = findUnfinishedRevision(draft.stack(id));
       if (revision?.number === number)
         yield* endRevision(draft, getDeploy(draft, id, revision), { kind: "end", state: "failed", error }, context);
+      return done;
+    },
+  },
+  forgetStack: {
+    access: "admin",
+    audit: "none",
+    apply: (draft, { id }) => {
+      forgetStack(draft, id);
       return done;
     },
   },

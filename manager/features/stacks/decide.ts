@@ -65,6 +65,7 @@ export function decide(stack: Stack, input: DecisionInput & { readonly view: Ind
   const { view, now } = input;
   const last = stack.revisions.at(-1);
   if (last === undefined) {
+    if (stack.preview !== undefined) return idle;
     const wakeAt = getDeletionTime(view.cluster(), stack.meta.createdAt + stagingMs, stack.meta.createdAt);
     return now < wakeAt ? { kind: "wait", wakeAt } : { kind: "forget" };
   }

@@ -7,6 +7,7 @@ import type { LiveRow } from "../../../../model/api/live.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import { clusterNameLabel } from "../../../../model/cluster/name.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { withPreviews } from "../../../authz/rbac/previews.ts";
 import { isVisible, VisibleView } from "../../../authz/rbac/visible-view.ts";
 import type { CommittedChange } from "../../backend.ts";
 import type { ApiResponse, Call } from "../../call.ts";
@@ -48,8 +49,9 @@ async function follow(context: LocalContext, call: Call, clock: Clock): Promise<
 }
 
 async function* streamLines(context: LocalContext, call: Call, clock: Clock): AsyncGenerator<Uint8Array> {
-  const { caller, signal } = call;
-  const changes = new PendingChanges(caller, signal);
+  const { signal } = call;
+  let { caller } = call;
+  const changes = new PendingChanges(() => caller, signal);
   const tracker = new ProblemTracker();
   const stop = context.node.onCommit((committed) => {
     for (const change of committed) tracker.add(change);
@@ -64,6 +66,11 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
     for (;;) {
       const now = clock.now();
       const applied = context.node.appliedRows();
+      const current = withPreviews(caller, applied);
+      if (current.stacks?.join() !== caller.stacks?.join()) {
+        [caller, rows] = [current, undefined];
+        yield encodeJsonLine({ kind: "caller", caller, version: context.version });
+      }
       const view = applied && restrictView(caller, applied);
       // Send a full snapshot if there are too many changes or the state object was replaced. The object is replaced
       // when this manager joins the swarm or installs a Raft snapshot.
@@ -125,19 +132,23 @@ async function* streamRowLines(
  */
 class PendingChanges {
   areTooMany = false;
-  readonly #reader: Caller;
+  readonly #getReader: () => Caller;
   readonly #changedIds = new Map<SummaryTable, Set<string>>();
   #wake: () => void = () => undefined;
 
-  constructor(reader: Caller, signal: AbortSignal) {
-    this.#reader = reader;
+  constructor(getReader: () => Caller, signal: AbortSignal) {
+    this.#getReader = getReader;
     signal.addEventListener("abort", () => this.#wake(), { once: true });
   }
 
   add(committed: readonly CommittedChange[]): void {
     for (const committedChange of committed) {
       const { change } = committedChange;
-      if (this.areTooMany || !Object.hasOwn(summaries, change.table) || !isRelevantTo(this.#reader, committedChange))
+      if (
+        this.areTooMany ||
+        !Object.hasOwn(summaries, change.table) ||
+        !isRelevantTo(this.#getReader(), committedChange)
+      )
         continue;
       const table = change.table as SummaryTable; // The cast is safe because of the check above.
       const ids = this.#changedIds.get(table) ?? new Set();

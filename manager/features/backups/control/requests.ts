@@ -7,6 +7,7 @@ import { requireBackupPolicy } from "../../../../model/labels/features/backups.t
 import { admit, describeConflict, describeProgress, type Request } from "../../../../model/operation/overlap.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { findPreview } from "../../../../model/stack/preview.ts";
 import { done, requireRow } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";
 import { isNodeLost } from "../../../operations/replica.ts";
@@ -35,6 +36,8 @@ export function backUpService(
   context: Context,
 ): CommandResult {
   const service = getServingService(requireRow(draft, "service", command.id));
+  if (findPreview(draft, service.spec.Labels) !== undefined)
+    throw precondition(`service ${service.spec.Name} belongs to a preview, and previews have no backups`);
   const policy = requireBackupPolicy(service.spec);
   requireTarget(draft, policy.target);
   const runs = selectBackupSlots(draft, service, command.slot).map((slot): NewRun => {

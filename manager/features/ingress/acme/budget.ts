@@ -1,7 +1,7 @@
 import { addToCount } from "../../../../base/collections.ts";
 import type { AttemptKind, CertificateAttempt } from "../../../../model/http/certificate.ts";
 import { defaultAcmeDirectory, stagingAcmeDirectory } from "../../../../model/http/ingress.ts";
-import type { OwnedCertificate } from "./required.ts";
+import { type OwnedCertificate, previewsOwner } from "./required.ts";
 import { type CertificateState, dayMs, getValidatedName, hourMs, isFromFuture } from "./state.ts";
 
 interface RateLimit {
@@ -13,7 +13,9 @@ interface RateLimit {
     | "owner-new-orders"
     | "name"
     | "domain"
-    | "owner-domain";
+    | "owner-domain"
+    | "preview-orders"
+    | "preview-domain";
   readonly kinds: readonly AttemptKind[];
   readonly max: number;
   readonly windowMs: number;
@@ -22,7 +24,7 @@ interface RateLimit {
   /** Returns the key under which attempts for this host are counted. Hosts with the same key share the limit. */
   readonly getScope: (host: string, owner: string) => string;
   /** Absent if the limit delays every order. Orders that it does not delay still count toward it. */
-  readonly delays?: "new-certificates" | "shared-domains";
+  readonly delays?: "new-certificates" | "shared-domains" | "previews";
   readonly describe: (scope: string) => string;
 }
 
@@ -113,6 +115,25 @@ const limits: readonly RateLimit[] = [
     describe: (scope) =>
       `the hosts of ${scope} have used their share of 35 of the domain's 50 new certificates a week: wait, or use a wildcard host with a DNS provider`,
   },
+  {
+    name: "preview-orders",
+    ...orderWindow,
+    max: 60,
+    delays: "previews",
+    getScope: (_host, owner) => owner,
+    describe: () => "the previews have used their share of 60 orders in 3 hours; Skein continues automatically",
+  },
+  {
+    name: "preview-domain",
+    kinds: ["issuance"],
+    max: 15,
+    windowMs: historyMs,
+    directories: [defaultAcmeDirectory],
+    delays: "previews",
+    getScope: (host, owner) => `${owner} under ${getRegisteredDomain(host)}`,
+    describe: (scope) =>
+      `the ${scope} have used their share of 15 of the domain's 50 new certificates a week: wait, or set tls to "internal" or to a secret with a wildcard certificate`,
+  },
 ];
 
 export interface ExhaustedLimit {
@@ -138,7 +159,8 @@ export class Budget {
     this.#directory = directory;
     this.#limits = limits.filter(({ directories }) => directories?.includes(directory) ?? true);
     const ordered = required.filter(({ issuer }) => issuer === "acme");
-    for (const [domain, certificates] of Map.groupBy(ordered, ({ host }) => getRegisteredDomain(host)))
+    const permanent = ordered.filter(({ owner }) => owner !== previewsOwner);
+    for (const [domain, certificates] of Map.groupBy(permanent, ({ host }) => getRegisteredDomain(host)))
       if (certificates.some(({ owner }) => owner !== certificates[0]?.owner)) this.#sharedDomains.add(domain);
     // Version 0.1 did not record the owner of an attempt.
     const currentOwners = new Map(ordered.map(({ host, owner }) => [host, owner]));
@@ -159,7 +181,7 @@ export class Budget {
 
   /** Returns the exhausted rate limit that delays this certificate's order the longest, if any. */
   findExhausted(row: CertificateState, owner: string): ExhaustedLimit | undefined {
-    const exhaustedLimits = this.#getDelayingLimits(row).flatMap((limit) => {
+    const exhaustedLimits = this.#getDelayingLimits(row, owner).flatMap((limit) => {
       const oldest = this.#attemptTimes.get(getKey(limit, row.host, owner))?.[limit.max - 1];
       if (oldest === undefined) return [];
       const message = limit.describe(limit.getScope(row.host, owner));
@@ -173,7 +195,7 @@ export class Budget {
    * assumes that every running order will send all the requests reserved for it.
    */
   canReserve(row: CertificateState, owner: string): boolean {
-    return this.#getDelayingLimits(row).every((limit) => {
+    return this.#getDelayingLimits(row, owner).every((limit) => {
       const key = getKey(limit, row.host, owner);
       return (this.#attemptTimes.get(key)?.length ?? 0) + (this.#reservedCounts.get(key) ?? 0) < limit.max;
     });
@@ -183,8 +205,9 @@ export class Budget {
     for (const limit of this.#getLimits(row)) addToCount(this.#reservedCounts, getKey(limit, row.host, owner), 1);
   }
 
-  #getDelayingLimits(row: CertificateState): readonly RateLimit[] {
+  #getDelayingLimits(row: CertificateState, owner: string): readonly RateLimit[] {
     return this.#getLimits(row).filter(({ delays }) => {
+      if (delays === "previews") return owner === previewsOwner;
       if (delays === "new-certificates") return getIssuanceKind(row, this.#directory) === "issuance";
       return delays === undefined || this.#sharedDomains.has(getRegisteredDomain(row.host));
     });

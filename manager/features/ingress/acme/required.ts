@@ -2,6 +2,7 @@ import type { Change, View } from "../../../../model/cluster/view.ts";
 import { getQuotaOwner } from "../../../../model/http/quota.ts";
 import { listRequiredCertificates, type RequiredCertificate } from "../../../../model/http/required-certificates.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { findPreview } from "../../../../model/stack/preview.ts";
 import { getRoutes } from "../../../store/routes.ts";
 
 export interface OwnedCertificate extends RequiredCertificate {
@@ -9,11 +10,14 @@ export interface OwnedCertificate extends RequiredCertificate {
   readonly owner: string;
 }
 
+/** All previews have one share of the rate limits together, because there can be many of them. */
+export const previewsOwner = "previews";
+
 /** Returns the certificates that the routes of all services require. Several services may share a host. */
 export function listClusterCertificates(view: View): readonly OwnedCertificate[] {
   const certificates = new Map<string, OwnedCertificate>();
   for (const service of view.services()) {
-    const owner = getQuotaOwner(service.spec);
+    const owner = findPreview(view, service.spec.Labels) === undefined ? getQuotaOwner(service.spec) : previewsOwner;
     for (const { id, issuer, host } of listRequiredCertificates(view, getRoutes(service)))
       certificates.set(id, { id, issuer, host, owner });
   }

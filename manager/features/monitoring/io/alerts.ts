@@ -2,11 +2,13 @@ import { nextBackoffDelay } from "../../../../base/backoff.ts";
 import type { Clock, MonotonicTime } from "../../../../base/clock.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
 import type { AlertId } from "../../../../base/id.ts";
+import { asId } from "../../../../base/id.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import { type Alert, listAlertReceivers, type NotifiedProblem } from "../../../../model/cluster/alert.ts";
 import { getTimeIfClockWasBehind } from "../../../../model/cluster/clock-jump.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { findPreview } from "../../../../model/stack/preview.ts";
 import { isAwaitingTasks } from "../../../api/overview/task-problem.ts";
 import type { Controller, Job } from "../../../io/controller/controller.ts";
 import type { FeaturePort, Notice } from "../../feature.ts";
@@ -54,12 +56,12 @@ export class AlertNotifier implements Job {
     const { view, clock, findProblems, findNotices } = this.#port;
     const alerts = listAlertReceivers(view());
     const [now, monotonic] = [clock.now(), clock.monotonic()];
-    const problems = findProblems(view(), now);
+    const problems = findProblems(view(), now).filter(({ about }) => !isPreview(view(), about));
     const ids = new Set(problems.map(({ id }) => id));
     const sentToAny = alerts.flatMap(({ told }) => told);
     const endedIds = sentToAny.filter((sent) => hasEnded(view(), ids, sent)).map(({ id }) => id);
     this.#history.record(problems, endedIds, { now, monotonic });
-    const notices = findNotices(view(), now);
+    const notices = findNotices(view(), now).filter(({ about }) => !isPreview(view(), about));
     await Promise.all(alerts.map((alert) => this.#notify(alert, { sentToAny, notices, monotonic }, signal)));
   }
 
@@ -131,6 +133,12 @@ export class AlertNotifier implements Job {
 /** Whether a problem is over. A problem also disappears when its node goes down, or while the next task is starting. */
 function hasEnded(view: View, currentIds: ReadonlySet<string>, { id, nodeId }: NotifiedProblem): boolean {
   return !currentIds.has(id) && !currentIds.has(`node-down/${nodeId}`) && !isAwaitingTasks(view, id);
+}
+
+/** Nobody is on call for a preview. The dashboard still shows its problems. */
+function isPreview(view: View, { kind, id, name }: Problem["about"]): boolean {
+  if (kind === "swarm") return view.stack(name)?.preview !== undefined;
+  return kind === "service" && findPreview(view, view.service(asId(id))?.spec.Labels ?? {}) !== undefined;
 }
 
 interface AlertUpdate {

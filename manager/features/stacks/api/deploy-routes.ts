@@ -88,6 +88,7 @@ function* toDeployCommand(
     secrets: content.Secrets,
     configs: content.Configs,
     isAtomic: Atomic,
+    ...(request.Preview && { preview: request.Preview }),
     ...(dnsNames && { dnsNames }),
     ...(Prune === true && { pruneExcept: getPruneExceptions(content, Keep) }),
     inactive: Keep?.Services ?? [],

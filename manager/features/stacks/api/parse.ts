@@ -5,6 +5,7 @@ import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../../../model/parse/network-spec.ts";
+import { previewOptionsSchema } from "../../../../model/parse/preview-options.ts";
 import {
   boundedString,
   count,
@@ -85,6 +86,7 @@ export const deploySchema = objectSchema<DeployDocument>(
       { defaults: {} },
     ),
     StackNames: names,
+    Preview: previewOptionsSchema,
   },
   { defaults: {} },
 );

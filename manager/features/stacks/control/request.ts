@@ -5,6 +5,7 @@ import type { Command, CommandEnvelope, CommandResult } from "../../../../model/
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import type { PreviewOptions } from "../../../../model/stack/preview.ts";
 import type { PlannedService, StackPlan } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
@@ -27,6 +28,7 @@ export interface DeployRequest extends RequestOptions, Pick<StackPlan, "dnsNames
   readonly secrets: readonly SecretOrConfigSpec[];
   readonly configs: readonly SecretOrConfigSpec[];
   readonly isAtomic?: boolean;
+  readonly preview?: PreviewOptions;
   /** The services of inactive profiles, which are still in the file. */
   readonly inactive?: readonly string[];
   readonly warnings: readonly string[];

@@ -82,7 +82,9 @@ function listSpecIds(deploys: readonly Deploy[]): ReadonlySet<string> {
 
 export function forgetStack(draft: Draft, stack: string): void {
   for (const { plan } of listDeploys(draft, stack)) draft.drop("stackPlan", plan.id);
-  draft.drop("stack", stack);
+  const row = draft.stack(stack);
+  if (row?.preview === undefined) draft.drop("stack", stack);
+  else draft.put("stack", { ...row, revisions: [] });
   dropUnusedSpecs(draft, stack);
 }
 

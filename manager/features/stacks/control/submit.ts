@@ -5,27 +5,31 @@ import { isReservation } from "../../../../model/http/reservation.ts";
 import { normalizeTag, resolveStoredTag } from "../../../../model/image/lookup.ts";
 import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
-import type { Draft } from "../../../store/draft.ts";
+import { createDraft, type Draft } from "../../../store/draft.ts";
 import { listDeploys, listServices } from "../history.ts";
 import { admit } from "./admit.ts";
 import { advance } from "./advance.ts";
 import type { Proposal } from "./check.ts";
+import { openPreview } from "./preview.ts";
 import { type Actor, type DeployRequest, executeAs, toActor } from "./request.ts";
 import { putRevision } from "./retention.ts";
 import { proposeRollback } from "./rollback.ts";
 
 /** Accepts a deploy or rollback, and takes its first steps in the same Raft entry. */
 export function* submitRevision(
-  draft: Draft,
+  base: Draft,
   command: Command & { kind: "deployStack" | "rollBackStack" },
   context: Context,
 ): Pausable<CommandResult> {
   const { id, requestKey = "" } = command;
+  // A dry run must not create or renew a preview.
+  const draft = command.isDryRun === true ? createDraft(base) : base;
   const earlier = listDeploys(draft, id).find(({ revision }) => revision.requestKeys?.includes(requestKey));
   if (earlier !== undefined) return { warnings: earlier.plan.response.Warnings, stack: earlier.plan.response };
-  const actor = toActor(command, context);
-  const proposal =
-    command.kind === "deployStack" ? proposeDeploy(draft, command) : yield* proposeRollback(draft, command, actor);
+  const sender = toActor(command, context);
+  const deploy = command.kind === "deployStack" ? openPreview(draft, command, sender) : undefined;
+  const actor = deploy?.actor ?? sender;
+  const proposal = deploy ? proposeDeploy(draft, deploy.request) : yield* proposeRollback(draft, command, actor);
   const { response, isPartial } = yield* admit(draft, proposal, actor);
   if (isPartial !== true && command.isDryRun !== true) tagImages(draft, proposal, actor);
   const hasMore = response.Revision === undefined ? isPartial === true : yield* advance(draft, id, context);

@@ -1,0 +1,234 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { Caller } from "../../model/cluster/access.ts";
+import { Cluster } from "../test/cluster.ts";
+import { skein } from "../test/session.ts";
+
+let cluster: Cluster;
+let directory: string;
+
+const run = (line: string) => skein(line.split(" "), { host: cluster.host, directory });
+const deploy = (flags: string) => run(`stack deploy --resolve-image=never ${flags}`.trim());
+const write = (name: string, text: string) => writeFileSync(join(directory, name), text);
+const getSpec = (name: string) => cluster.world.state.serviceByName(name)?.spec;
+const getPreview = (stack = "shop--pr42") => cluster.world.state.stack(stack)?.preview;
+const pipeline: Caller = { name: "pr", role: "deploy", stacks: ["shop--*"] };
+const dayMs = 86_400_000;
+
+/** `web` holds further keys of the service, and `rest` further top-level keys. */
+function writePreviewFile(web = "", rest = "secrets: { key: { file: preview.key } }"): void {
+  const route = web.includes("x-skein") ? "" : `x-skein: { http: { host: "\${SKEIN_PREVIEW}.preview.example.com" } },`;
+  write("compose.preview.yml", `services: { web: { ${route} ${web} } }\n${rest}`);
+}
+
+beforeEach(async () => {
+  cluster = await Cluster.start();
+  cluster.enableProxy();
+  directory = mkdtempSync(join(tmpdir(), "skein-preview-"));
+  write("production.key", "production");
+  write("preview.key", "preview");
+  write(
+    "compose.yml",
+    `name: shop
+services:
+  web: { image: "web:1", secrets: [key], x-skein: { http: { host: shop.example.com, port: 80, tls: "off" } } }
+  db: { image: "db:1", volumes: ["data:/data"], x-skein: { standby: 30s } }
+  invoices: { image: "web:1", deploy: { mode: replicated-job }, x-skein: { schedule: "@daily" } }
+volumes: { data: {} }
+secrets: { key: { file: production.key } }`,
+  );
+  writePreviewFile();
+  expect(await deploy("")).toMatchObject({ exitCode: 0 });
+});
+afterEach(async () => {
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+test("deploys a preview without standby copies or active schedules, and lists it under its parent", async () => {
+  const production = ["shop_web", "shop_db", "shop_invoices"].map(getSpec);
+  const { exitCode, stdout, stderr } = await deploy("--preview pr42");
+  expect(exitCode, stderr).toBe(0);
+  expect(stdout).toMatch(/^Preview shop--pr42 expires in .+: http:\/\/pr42.preview.example.com$/m);
+  expect(getPreview()?.lifetimeMs).toBe(3 * dayMs);
+  expect(getSpec("shop--pr42_db")?.Labels).not.toHaveProperty(["skein.standby"]);
+  expect(getSpec("shop--pr42_invoices")?.Labels["skein.schedule.suspend"]).toBe("true");
+  expect(["shop_web", "shop_db", "shop_invoices"].map(getSpec)).toEqual(production);
+  write("other.yml", "services: { app: { image: app } }");
+  await deploy("-c other.yml shop--old");
+  const rows = (await run("stack ls")).stdout.trim().split("\n");
+  expect(rows.map((row) => row.trim().split(/ {3,}/))).toEqual([
+    ["NAME", "SERVICES", "PREVIEW OF", "EXPIRES", "URL"],
+    ["shop", "3"],
+    ["shop--pr42", "3", "shop", expect.stringMatching(/^in /), "http://pr42.preview.example.com"],
+    ["shop--old", "1"],
+  ]);
+});
+
+test("renews a preview with each accepted deploy, and keeps its lifetime", async () => {
+  await deploy("--preview pr42 --expires 7d shop");
+  const first = getPreview();
+  cluster.play("wait 3600000");
+  await deploy("--preview pr42 --dry-run");
+  writePreviewFile("ports: ['8080:80']");
+  expect((await deploy("--preview pr42")).exitCode).toBe(1);
+  expect(getPreview()).toEqual(first);
+  writePreviewFile();
+  const { now } = cluster.world;
+  expect((await deploy("--preview pr42")).stdout).toContain("is unchanged");
+  expect(getPreview()?.expiresAt).toBeGreaterThanOrEqual(now + 7 * dayMs);
+});
+
+test("removes a preview with one command", async () => {
+  await deploy("--preview pr42");
+  expect(await run("stack rm shop--pr42")).toMatchObject({
+    exitCode: 0,
+    stdout: "Removing preview shop--pr42 with its volumes and images\n",
+  });
+  expect((await run("stack ls")).stdout).toBe("NAME      SERVICES\nshop      3\n");
+  expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Name)).toEqual(["shop_key"]);
+});
+
+describe("isolation", () => {
+  test.each([
+    ["x-skein: {}", "", "services.web: host shop.example.com lacks the preview's name: set x-skein.http.host"],
+    ["x-skein: { http: { host: www.pr42.com } }", "", "host www.pr42.com lacks the preview's name"],
+    ["ports: ['8080:80']", "", "port 8080 is fixed"],
+    ["volumes: ['/srv/uploads:/uploads']", "", 'host path /srv/uploads is writable: add ":ro"'],
+    ["volumes: ['/var/run/docker.sock:/docker.sock:ro']", "", "host path /var/run/docker.sock gives access"],
+    ["volumes: ['/var/lib/docker/volumes:/all:ro']", "", "host path /var/lib/docker/volumes gives access"],
+    ["privileged: true", "", "skein.privileged gives access to the node"],
+    ["", "volumes: { data: { name: shop_data } }", "services.db: volume shop_data is external or has a fixed name"],
+    ["", "volumes: { data: { external: true } }", "volume data is external"],
+    [
+      "volumes: ['nas:/nas']",
+      "volumes: { nas: { driver_opts: { type: nfs, device: ':/data' } } }",
+      "keeps its data outside the preview",
+    ],
+    ["", "secrets: { key: !override { external: true, name: shop_key } }", "secret shop_key is not the preview's own"],
+    ["", "secrets: { key: { name: shop_key } }", "secret shop_key has a fixed name"],
+    ["", "networks: { default: { external: true, name: shop_default } }", "network shop_default is not the preview's"],
+  ])("rejects the settings {%s} and {%s} even for an admin", async (web, rest, message) => {
+    writePreviewFile(web, rest);
+    const { exitCode, stderr } = await deploy("--preview pr42");
+    expect(stderr).toContain("Change compose.preview.yml:\n");
+    expect(stderr).toContain(message);
+    expect(exitCode).toBe(1);
+    expect(getSpec("shop--pr42_db")).toBeUndefined();
+  });
+
+  test("accepts the edits that its errors name", async () => {
+    const route = `x-skein: { http: { host: "\${SKEIN_PREVIEW}.example.com", port: 80, tls: "off" } }`;
+    write(
+      "compose.yml",
+      `services:
+  web: { image: web, ports: ["8080:80"], privileged: true, secrets: [key], volumes: ["data:/data", "/srv:/srv"], ${route} }
+volumes: { data: { external: true } }
+networks: { default: { name: fixed } }
+secrets: { key: { file: preview.key, name: fixed } }`,
+    );
+    write(
+      "compose.preview.yml",
+      `services:
+  web: { ports: !override [80], privileged: !reset null, volumes: ["/srv:/srv:ro"] }
+volumes: { data: !override {} }
+networks: { default: { name: !reset null } }
+secrets: { key: { name: !reset null } }`,
+    );
+    const { exitCode, stderr } = await deploy("--preview pr42 shop");
+    expect(exitCode, stderr).toBe(0);
+  });
+
+  test("rejects a preview whose name is part of a production host", async () => {
+    expect((await deploy("--preview shop")).exitCode).toBe(0);
+    writePreviewFile("x-skein: {}");
+    expect((await deploy("--preview shop")).stderr).toContain("host shop.example.com belongs to another stack");
+  });
+
+  test.each([
+    ["--mount-add type=volume,src=shop_data,dst=/data", "volume shop_data is external"],
+    ["--secret-add shop_key", "secret shop_key is not the preview's own"],
+    ["--publish-add 8080:80", "port 8080 is fixed"],
+    [
+      "--label-add com.docker.stack.namespace=blog --label-rm skein.http.host --label-rm skein.http.port --label-rm skein.http.tls",
+      "cannot be moved into or out of a preview",
+    ],
+  ])("rejects a later service update with %s", async (flags, message) => {
+    await deploy("--preview pr42");
+    expect((await run(`service update --detach ${flags} shop--pr42_web`)).stderr).toContain(message);
+  });
+
+  test("rejects standby copies, schedules and backups after the deploy", async () => {
+    await deploy("--preview pr42");
+    for (const change of ["skein.standby=30s shop--pr42_db", "skein.schedule.suspend=false shop--pr42_invoices"])
+      expect((await run(`service update --detach --label-add ${change}`)).stderr).toContain("a preview has no backups");
+    expect((await run("backup run shop--pr42_db")).stderr).toContain("previews have no backups");
+  });
+
+  test("lets previews use a secret that is shared with them, and keeps that secret", async () => {
+    await run("secret create --label skein.stack=shop--* sandbox preview.key");
+    writePreviewFile("", "secrets: { key: !override { external: true, name: sandbox } }");
+    cluster.callAs(pipeline);
+    expect(await deploy("--preview pr42")).toMatchObject({ exitCode: 0 });
+    await run("stack rm shop--pr42");
+    expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Name)).toContain("sandbox");
+  });
+
+  test("warns about a production secret's value only if the caller has access to production", async () => {
+    writePreviewFile("", "");
+    expect((await deploy("--preview pr1")).stderr).toContain("has the same value as a secret of stack shop");
+    cluster.callAs(pipeline);
+    expect(await deploy("--preview pr2")).toMatchObject({
+      exitCode: 0,
+      stderr: expect.not.stringContaining("same value"),
+    });
+  });
+});
+
+describe("access", () => {
+  test("limits a grant for previews to the previews of its stack", async () => {
+    write("other.yml", "services: { app: { image: app } }");
+    await deploy("-c other.yml shop--old");
+    cluster.callAs(pipeline);
+    expect(await deploy("--preview pr42 --dry-run")).toMatchObject({ exitCode: 0 });
+    expect(getPreview()).toBeUndefined();
+    expect(await deploy("--preview pr42")).toMatchObject({ exitCode: 0 });
+    expect((await run("stack ls --format {{.Name}}")).stdout).toBe("shop--pr42\n");
+    for (const stack of ["shop", "shop--old", "shop--new"])
+      expect((await deploy(`-c other.yml ${stack}`)).stderr).toContain(`lacks permission to deploy stack ${stack}`);
+    expect((await deploy("--preview pr42 blog")).stderr).toContain("lacks permission to deploy previews of stack blog");
+    expect((await deploy("--preview pr43 --from-backup")).stderr).toContain("lacks access to stack shop");
+    expect((await run("service inspect shop_web")).exitCode).toBe(1);
+    expect((await run("stack rm shop--old")).stderr).toContain("Nothing found");
+    expect((await run("stack rm shop--pr42")).stdout).toContain("Removing preview");
+  });
+
+  test("includes the previews in a grant for their parent", async () => {
+    await deploy("--preview pr1");
+    cluster.callAs({ name: "dev", role: "deploy", stacks: ["shop"] });
+    expect(await deploy("--preview pr2")).toMatchObject({ exitCode: 0 });
+    expect((await run("stack ls --format {{.Name}}")).stdout).toBe("shop\nshop--pr1\nshop--pr2\n");
+  });
+});
+
+test("treats an existing stack with two dashes in its name as an ordinary stack", async () => {
+  write("other.yml", "services: { app: { image: app, ports: ['8080:80'], volumes: ['/srv:/srv'] } }");
+  expect(await deploy("-c other.yml shop--old")).toMatchObject({ exitCode: 0 });
+  expect((await run("stack ls")).stdout).toBe("NAME        SERVICES\nshop        3\nshop--old   1\n");
+  expect((await deploy("--preview old")).stderr).toContain("the name shop--old belongs to an ordinary stack");
+  expect(getPreview("shop--old")).toBeUndefined();
+  expect((await run("stack rm shop--old")).stdout).toContain("Removing service shop--old_app\n");
+});
+
+test.each([
+  ["--preview PR_42", "use lowercase letters, digits and single dashes"],
+  ["--expires 1d", "--expires requires --preview"],
+  ["--from-backup", "--from-backup requires --preview"],
+  ["--preview pr42 --expires 400d", "must be between 1s and 365d"],
+  ["--preview pr42 --from-backup", "no service of the preview has a volume and backups in stack shop"],
+])("rejects the flags %s", async (flags, message) => {
+  expect((await deploy(flags)).stderr).toContain(message);
+  expect(getSpec("shop--pr42_db")).toBeUndefined();
+});

@@ -1,0 +1,34 @@
+import { getPreviewScope } from "../../../base/preview.ts";
+import type { Caller, Permissions } from "../../../model/cluster/access.ts";
+import type { Preview } from "../../../model/stack/preview.ts";
+import type { StackView } from "../../../model/stack/stack.ts";
+
+/*
+ * Access to a stack includes its previews, and `STACK--*` grants only the previews. Neither covers an ordinary stack
+ * with a similar name, so the names come from the cluster state. All other checks then compare exact names.
+ */
+
+export interface PreviewAccess {
+  /** The stacks as the grant lists them. Set only if `stacks` also contains previews. */
+  readonly grantedStacks?: readonly string[];
+}
+
+/** Adds the previews that the caller may use to `stacks`. Replaces the result of an earlier call. */
+export function withPreviews(caller: Caller & PreviewAccess, view: StackView | undefined): Caller & PreviewAccess {
+  const { grantedStacks: granted = caller.stacks, ...rest } = caller;
+  if (granted === undefined || view === undefined) return caller;
+  const added = [...view.stacks()].flatMap(({ id, preview }) =>
+    preview !== undefined && coversPreview(caller, preview) ? [id, getPreviewScope(preview.parent)] : [],
+  );
+  if (added.length === 0) return { ...rest, stacks: granted };
+  return { ...rest, stacks: [...new Set([...granted, ...added])], grantedStacks: granted };
+}
+
+/** A preview with restored backups contains production data, so `STACK--*` does not cover it. */
+export function coversPreview(
+  { stacks, grantedStacks: granted = stacks }: Permissions & PreviewAccess,
+  { parent, parentData }: Pick<Preview, "parent" | "parentData">,
+): boolean {
+  if (granted === undefined || granted.includes(parent)) return true;
+  return parentData === undefined && granted.includes(getPreviewScope(parent));
+}

@@ -1,0 +1,10 @@
+import type { ManagerFeature } from "../feature.ts";
+import { commands } from "./commands.ts";
+import { createPreviewController } from "./io/preview-controller.ts";
+import { checkService } from "./isolation.ts";
+
+export const managerFeature: ManagerFeature = {
+  commands,
+  createControllers: (port) => [createPreviewController(port)],
+  checkService,
+};

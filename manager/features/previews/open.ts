@@ -1,0 +1,159 @@
+import { validateStackName } from "../../../base/access-name.ts";
+import type { Instant } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
+import { invalid, precondition, SkeinError } from "../../../base/error.ts";
+import { previewFileName, previewLifetimeMs, previewNameRule, splitPreviewStack } from "../../../base/preview.ts";
+import type { CommandEnvelope, CommandResult } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import { tolerateInvalidSpec } from "../../../model/compat/services.ts";
+import type { NetworkSpec } from "../../../model/network/network.ts";
+import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { Preview, PreviewOptions } from "../../../model/stack/preview.ts";
+import { coversStack } from "../../authz/rbac/images.ts";
+import { getOwner, listStacks } from "../../authz/rbac/stack-owner.ts";
+import { done } from "../../control/check.ts";
+import type { Context } from "../../control/context.ts";
+import type { Draft } from "../../store/draft.ts";
+import { rejectOldManagers } from "./compat/old-managers.ts";
+import { createIsolationError, listNameProblems, listServiceProblems } from "./isolation.ts";
+import { hasImages, hasRemains, listAwaitedHosts, listOwnVolumes } from "./remains.ts";
+import { toPreviewSpec, toRestoreSpecs } from "./specs.ts";
+
+/* Creates and renews previews. */
+
+export interface OpenRequest {
+  /** The preview's stack name. */
+  readonly id: string;
+  readonly options: PreviewOptions;
+}
+
+export interface PreviewContent {
+  readonly isDryRun: boolean;
+  readonly specs: readonly ServiceSpec[];
+  readonly networks: readonly NetworkSpec[];
+  readonly secrets: readonly SecretOrConfigSpec[];
+  readonly configs: readonly SecretOrConfigSpec[];
+}
+
+/** Leaves enough time to build and push the images, or to restore the backups. */
+const reservationMs = 12 * 3_600_000;
+const previewsPerStackMax = 50;
+
+/** Does not renew a deployed preview, because the deploy that follows may be rejected. */
+export function reservePreview(draft: Draft, request: OpenRequest, { now }: Context): CommandResult {
+  const preview = findOrCreate(draft, request, now);
+  if (preview.lifetimeMs === undefined)
+    putPreview(draft, request.id, renew(omit(preview, ["parentData"]), reservationMs, now), now);
+  return done;
+}
+
+export function deployPreview(
+  draft: Draft,
+  request: OpenRequest & PreviewContent & CommandEnvelope,
+  { now }: Context,
+): CommandResult {
+  const { id: stack, options, caller } = request;
+  const found = findOrCreate(draft, request, now);
+  const isRestoring = found.parentData === "restoring";
+  if (isRestoring && options.FromBackup !== true)
+    throw precondition(
+      `the backups of preview ${stack} have not been restored yet: deploy with --from-backup again, or run "skein stack rm ${stack}"`,
+    );
+  const lifetimeMs = options.ExpiresInMs ?? found.lifetimeMs ?? previewLifetimeMs.default;
+  const preview = renew({ ...found, lifetimeMs }, isRestoring ? Math.max(lifetimeMs, reservationMs) : lifetimeMs, now);
+  putPreview(draft, stack, preview, now);
+  const specs = request.specs.map(toPreviewSpec);
+  // Without this check, the user would first see a conflict with production, and only one problem at a time.
+  const problems = [
+    // The deploy itself reports an invalid spec.
+    ...specs.flatMap((spec) =>
+      tolerateInvalidSpec(() => listServiceProblems({ view: draft, stack, preview }, spec), []),
+    ),
+    ...(["network", "secret", "config"] as const).flatMap((kind) =>
+      request[`${kind}s`].flatMap((spec) => listNameProblems(stack, kind, spec)),
+    ),
+  ];
+  if (problems.length > 0) throw createIsolationError(stack, problems);
+  const restoreSpecs = isRestoring ? toRestoreSpecs(draft, stack, preview.parent, specs) : undefined;
+  // A dry run shows the result of the deploy that follows the restore.
+  if (restoreSpecs !== undefined && !request.isDryRun) return { warnings: [], previewSpecs: restoreSpecs };
+  // Any other caller could use the warning to guess a secret.
+  const mayCompare = preview.parentData === undefined && (caller === undefined || coversStack(caller, preview.parent));
+  return { warnings: mayCompare ? listCopiedSecrets(draft, preview, request) : [], previewSpecs: specs };
+}
+
+function listCopiedSecrets(draft: Draft, { parent }: Preview, { secrets }: PreviewContent): readonly string[] {
+  const values = new Set(
+    [...draft.secrets()].flatMap(({ spec }) => (getOwner(spec.Labels) === parent ? spec.Data : [])),
+  );
+  return secrets
+    .filter(({ Data }) => values.has(Data))
+    .map(
+      ({ Name }) =>
+        `secret ${Name} has the same value as a secret of stack ${parent}, and everyone with access to the preview can read it: set another value in ${previewFileName}`,
+    );
+}
+
+function renew(preview: Preview, ms: number, now: Instant): Preview {
+  return { ...preview, renewedAt: now, expiresAt: now + ms };
+}
+
+export function putPreview(draft: Draft, id: string, preview: Preview, now: Instant): void {
+  draft.put("stack", { id, meta: newMeta(now), revisions: [], ...draft.stack(id), preview });
+}
+
+function findOrCreate(draft: Draft, { id: stack, options }: OpenRequest, now: Instant): Preview {
+  const { ExpiresInMs = previewLifetimeMs.default, FromBackup = false } = options;
+  if (ExpiresInMs < previewLifetimeMs.min || ExpiresInMs > previewLifetimeMs.max)
+    throw invalid("ExpiresInMs: the lifetime of a preview must be between 1 second and 365 days");
+  const existing = draft.stack(stack)?.preview;
+  const preview = existing === undefined || existing.removal !== undefined ? create(draft, stack, now) : existing;
+  if (!FromBackup || preview.parentData !== undefined) return preview;
+  if (
+    preview.lifetimeMs !== undefined ||
+    draft.has("service", "stack", stack) ||
+    listOwnVolumes(draft, stack).length > 0
+  )
+    throw precondition(
+      `preview ${stack} already has its own data, and --from-backup applies only to a new preview: run "skein stack rm ${stack}" first`,
+    );
+  return { ...preview, parentData: "restoring" };
+}
+
+function create(draft: Draft, stack: string, now: Instant): Preview {
+  const parent = splitPreviewStack(stack)?.parent;
+  if (parent === undefined || validateStackName(stack) !== undefined)
+    throw invalid(`invalid preview name: use STACK--NAME with at most 63 characters; in NAME, ${previewNameRule}`);
+  if (draft.stack(parent)?.preview !== undefined)
+    throw invalid(`stack ${parent} is itself a preview: name the stack that it belongs to`);
+  rejectOldManagers(draft);
+  requireUnusedName(draft, stack);
+  const siblings = [...draft.stacks()].filter(({ preview }) => preview?.parent === parent && !preview.removal);
+  if (siblings.length >= previewsPerStackMax)
+    throw precondition(
+      `stack ${parent} has reached the limit of ${previewsPerStackMax} previews: remove one with "skein stack rm"`,
+    );
+  return { parent, renewedAt: now, expiresAt: now };
+}
+
+/** The removal deletes everything with the stack's name, so a preview must not adopt the objects of an ordinary stack. */
+function requireUnusedName(draft: Draft, stack: string): void {
+  const row = draft.stack(stack);
+  if (row?.preview !== undefined) {
+    if (!hasRemains(draft, stack)) return;
+    const hosts = listAwaitedHosts(draft, stack).join(", ");
+    const fix = hosts === "" ? "retry in a moment" : `choose another name, or wait until ${hosts} is back`;
+    throw new SkeinError("CONFLICT", { reason: `preview ${stack} is still being removed: ${fix}` });
+  }
+  const isTaken =
+    row !== undefined ||
+    [...listStacks(draft)].some((other) => other === stack || other.startsWith(`${stack}_`)) ||
+    [...draft.volumes()].some((copy) => copy.stack === stack || copy.name.startsWith(`${stack}_`)) ||
+    [...draft.backupRuns()].some(({ service }) => service?.stack === stack) ||
+    hasImages(draft, stack);
+  if (isTaken)
+    throw new SkeinError("CONFLICT", {
+      reason: `the name ${stack} belongs to an ordinary stack, or to its volumes or images: choose another preview name`,
+    });
+}

@@ -1,0 +1,84 @@
+import { omit } from "../../../base/collections.ts";
+import { precondition } from "../../../base/error.ts";
+import { previewFileName } from "../../../base/preview.ts";
+import { dumpsPrimary } from "../../../model/backup/primary-dump.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getStackName } from "../../../model/image/lookup.ts";
+import { backupLabel, backupLabels } from "../../../model/labels/features/backups.ts";
+import { parseSchedule, scheduleLabel, suspendScheduleLabel } from "../../../model/labels/schedule.ts";
+import { dependsOnLabel } from "../../../model/labels/stack.ts";
+import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
+import { getServingService } from "../../../model/release/hold.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { Preview } from "../../../model/stack/preview.ts";
+
+/* Derives the specs of a preview from the specs in its compose files. */
+
+/** The backup labels that a restore reads. None of them starts a run. */
+const restoreLabels: readonly string[] = [
+  backupLabel.to,
+  backupLabel.mode,
+  backupLabel.command,
+  backupLabel.restoreCommand,
+  backupLabel.verifyCommand,
+  backupLabel.volumes,
+  backupLabel.timeout,
+];
+
+function isCopyLabel(label: string): boolean {
+  return backupLabels.includes(label) || /^skein\.standby(\.|$)/.test(label);
+}
+
+/** Returns the labels that a service of the preview must not have. */
+export function listDisabledLabels({ Labels }: ServiceSpec, { parentData }: Preview): readonly string[] {
+  const allowed = parentData === "restoring" ? restoreLabels : [];
+  return [
+    ...Object.keys(Labels).filter((label) => isCopyLabel(label) && !allowed.includes(label)),
+    ...(parseSchedule(Labels)?.suspend === false ? [scheduleLabel] : []),
+  ];
+}
+
+/** A schedule is suspended instead of removed, because a job without a schedule would run during the deploy. */
+export function toPreviewSpec(spec: ServiceSpec): ServiceSpec {
+  const Labels = Object.fromEntries(Object.entries(spec.Labels).filter(([label]) => !isCopyLabel(label)));
+  return { ...spec, Labels: scheduleLabel in Labels ? { ...Labels, [suspendScheduleLabel]: "true" } : Labels };
+}
+
+/**
+ * Returns the temporary services that receive the parent's backups. They have no replicas, routes or release commands.
+ * Their backup settings are the parent's, because those settings match the backups.
+ */
+export function toRestoreSpecs(
+  view: View,
+  stack: string,
+  parent: string,
+  specs: readonly ServiceSpec[],
+): readonly ServiceSpec[] {
+  const restored = specs.flatMap((spec): ServiceSpec | [] => {
+    const key = spec.Name.slice(stack.length + 1);
+    const source = view.serviceByName(`${parent}_${key}`);
+    const sourceSpec = source && getServingService(source).spec;
+    if (getStackName(sourceSpec?.Labels) !== parent || sourceSpec?.Labels[backupLabel.to] === undefined) return [];
+    const { Replicas = 0 } = spec.Mode.Replicated ?? {};
+    if (Replicas === 0 || getNodeVolumeSources(spec.TaskTemplate).length === 0) return [];
+    if (Replicas > 1 && dumpsPrimary(sourceSpec))
+      throw precondition(
+        `the backups of service ${sourceSpec.Name} can be restored into only one replica: set services.${key}.deploy.replicas to 1 in ${previewFileName}`,
+      );
+    const settings = Object.entries(sourceSpec.Labels)
+      .filter(([label]) => restoreLabels.includes(label))
+      .map(([label, value]) => [
+        label,
+        label === backupLabel.volumes ? value.replaceAll(`${parent}_`, `${stack}_`) : value,
+      ]);
+    const own = Object.entries(spec.Labels).filter(
+      ([label]) => !label.startsWith("skein.") && label !== dependsOnLabel,
+    );
+    const Labels = Object.fromEntries([...own, ...settings]);
+    return { ...omit(spec, ["EndpointSpec"]), Labels, Mode: { Replicated: { Replicas: 0 } } };
+  });
+  if (restored.length > 0) return restored;
+  throw precondition(
+    `no service of the preview has a volume and backups in stack ${parent}: set up backups first, or deploy without --from-backup`,
+  );
+}

@@ -1,0 +1,54 @@
+import type { Instant } from "../../base/clock.ts";
+import type { NodeId } from "../../base/id.ts";
+import type { Labels } from "../cluster/meta.ts";
+import { stackLabel } from "../labels/affinity.ts";
+import type { StackView } from "./stack.ts";
+
+/*
+ * A preview is a stack named PARENT--NAME whose row has the field `preview`. The name alone means nothing, because
+ * ordinary stacks may have such names too. The routes under /skein/v1/previews:
+ *
+ *   GET    /                                          -> PreviewSummary[]
+ *   GET    /{stack}                                   -> PreviewSummary
+ *   POST   /{stack}           PreviewOptions          Reserves the name, so that images can be pushed before the deploy.
+ *   POST   /{stack}/restored                          Ends the state `restoring`.
+ *   DELETE /{stack}
+ */
+
+export interface Preview {
+  readonly parent: string;
+  /** The time from the last deploy to the expiry. Absent while the name is only reserved. */
+  readonly lifetimeMs?: number;
+  readonly renewedAt: Instant;
+  readonly expiresAt: Instant;
+  /** Set if the preview gets the parent's backups. Only users with access to the parent can then use the preview. */
+  readonly parentData?: "restoring" | "restored";
+  /** Set once the removal has started. `nodeIds` had tasks, so they may have volumes that they have not reported. */
+  readonly removal?: { readonly at: Instant; readonly nodeIds: readonly NodeId[] };
+}
+
+export interface PreviewOptions {
+  /** The default is the preview's previous lifetime, or three days. */
+  readonly ExpiresInMs?: number;
+  /** While the preview is `restoring`, a deploy creates only the services that receive backups, without replicas. */
+  readonly FromBackup?: boolean;
+}
+
+export interface PreviewSummary {
+  readonly Name: string;
+  readonly Parent: string;
+  readonly State: "reserved" | "restoring" | "deployed" | "removing";
+  readonly ExpiresAt: string;
+  /** By the managers' clock. */
+  readonly ExpiresInMs: number;
+  readonly HasParentData: boolean;
+  readonly URLs: readonly string[];
+  /** The hostnames of the unavailable nodes that delay the removal. */
+  readonly WaitingFor: readonly string[];
+}
+
+/** Returns the preview that an object with these labels belongs to. */
+export function findPreview(view: Pick<StackView, "stack">, labels: Labels): Preview | undefined {
+  const stack = labels[stackLabel];
+  return stack === undefined ? undefined : view.stack(stack)?.preview;
+}
