@@ -88,6 +88,10 @@ export class ClusterSimulation {
     else if (this.#isApplicable(verb, name, line)) this.#script.run(line);
   }
 
+  get disposableStacks(): Set<string> {
+    return assertPresent(this.#storage, "the storage").disposableStacks;
+  }
+
   get world(): TestLeader {
     return this.#world;
   }

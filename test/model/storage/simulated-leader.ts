@@ -1,3 +1,4 @@
+import { createPreviewController } from "../../../manager/features/previews/io/preview-controller.ts";
 import { Duplex } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
@@ -34,7 +35,7 @@ interface Message extends Pick<PromiseWithResolvers<unknown>, "resolve" | "rejec
 }
 
 /**
- * Runs the real move, stack, backup and standby controllers for one term. Their commands and their requests to nodes wait in a queue
+ * Runs the real move, stack, preview, backup and standby controllers for one term. Their commands and their requests to nodes wait in a queue
  * until the simulation delivers them, so that users and faults can act between any two of them.
  */
 export class SimulatedLeader {
@@ -64,6 +65,7 @@ export class SimulatedLeader {
       return [
         createMoveController(port),
         createStackController(port),
+        createPreviewController(port),
         this.#trackLoading(createBackupController(port)),
         this.#trackLoading(createStandbyController(port)),
       ];

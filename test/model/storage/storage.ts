@@ -1,3 +1,4 @@
+import { type RemovalRequest, volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import { assertPresent } from "../../../base/assert.ts";
 import { omit } from "../../../base/collections.ts";
 import { asId, type NodeId, type ServiceId, type TaskId } from "../../../base/id.ts";
@@ -66,6 +67,8 @@ export class Storage {
   readonly users: Users;
   readonly copies: CopyActions;
   readonly snapshots: DiskSnapshots;
+  /** The previews whose data the leader may delete. */
+  readonly disposableStacks = new Set<string>();
   readonly #reached: Set<string> | undefined;
   readonly #world: TestLeader;
   readonly #target = new SimulatedTarget();
@@ -358,6 +361,13 @@ export class Storage {
         const isMissing = ({ name, directoryId = disk.getDirectoryId(name) }: VolumeIdentity): boolean =>
           !disk.volumes.has(name) || directoryId !== disk.getDirectoryId(name);
         return (body as readonly VolumeIdentity[]).filter(isMissing).map(({ name }) => name);
+      }
+      case volumeRemovalQuery.topic: {
+        const [disk, { name }] = [this.#getDisk(nodeId), body as RemovalRequest];
+        assertInvariant(this.disposableStacks.has(getStack(name)), `the leader deleted volume ${name}`);
+        if ([...disk.containers.values()].flat().includes(name)) return ["a container uses it"];
+        this.#data.delete(disk, name);
+        return [];
       }
       case outsideDataQuery.topic:
         return { hasContainer: true };

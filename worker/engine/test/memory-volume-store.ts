@@ -18,10 +18,12 @@ export class MemoryVolumeStore implements VolumeStore {
   readonly #directoryIds = new Map<string, string>();
   readonly #counts = new Map<string, RefreshCount>();
   readonly #getRoot: () => string | undefined;
+  readonly #getStack: (name: string) => string | undefined;
   #changed = Promise.withResolvers<void>();
 
-  constructor(getRoot: () => string | undefined) {
+  constructor(getRoot: () => string | undefined, getStack: (name: string) => string | undefined = () => undefined) {
     this.#getRoot = getRoot;
+    this.#getStack = getStack;
   }
 
   /** Creates or updates a volume, or removes it if `content` is undefined. */
@@ -49,12 +51,18 @@ export class MemoryVolumeStore implements VolumeStore {
         [...this.#contents].map(async ([name, content]) => ({
           name,
           content,
+          ...this.#describeStack(name),
           ...(this.stagingNames.has(name) && { isStaging: true }),
           ...omit(await this.#getMetadata(name), ["lastRefresh"]),
         })),
       );
       await abortable(promise, signal);
     }
+  }
+
+  #describeStack(name: string): Pick<ReportedVolume, "stack"> {
+    const stack = this.#getStack(name);
+    return stack === undefined ? {} : { stack };
   }
 
   async find(name: string): Promise<StoredMetadata | undefined> {

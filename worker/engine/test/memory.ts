@@ -1,3 +1,4 @@
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
@@ -82,7 +83,7 @@ export class MemoryEngine implements Engine {
   /** If set, volumes are real directories below this directory, in the layout that Docker uses. */
   volumeRoot: string | undefined;
   /** Every local volume that this engine creates is reported as containing data. */
-  readonly volumeStore = new MemoryVolumeStore(() => this.volumeRoot);
+  readonly volumeStore: MemoryVolumeStore = new MemoryVolumeStore(() => this.volumeRoot, (name) => this.#volumes.get(name)?.labels[stackLabel]);
   /** Maps the ID of each paused container to an AbortController. Aborting the controller makes the pause expire. */
   readonly paused = new Map<string, AbortController>();
   /** Runs the commands of `exec`. */

@@ -241,3 +241,18 @@ test("resolves the outage of a service only when its next task is running", asyn
   await watch(notifier, 40);
   expect(texts()).toEqual(["Resolved after 2 min: web is not running"]);
 });
+
+test("sends no alert about a preview, but does for an ordinary stack with a similar name", async () => {
+  const [meta, failure] = [{ version: 1, createdAt: 0, updatedAt: 0 }, { state: "failed", finishedAt: now } as const];
+  const revisions = [{ number: 1, kind: "deploy", createdAt: now, step: 0, stepAt: now, ...failure } as const];
+  const preview = { parent: "shop", renewedAt: now, expiresAt: now + 3_600_000 };
+  for (const id of ["shop--pr1", "shop--old"]) {
+    manager.put("stack", { id, meta, revisions, ...(id === "shop--pr1" && { preview }) });
+    const spec = sample.spec(`${id}_web`, { Labels: { "com.docker.stack.namespace": id } });
+    manager.put("service", sample.service(id, spec, { updateStatus: { state: "paused", startedAt: now, message: "failed" } }));
+  }
+  await watch(new AlertNotifier(port), 600);
+  const titles = texts();
+  expect(titles).toEqual(expect.arrayContaining([expect.stringContaining("stack shop--old"), expect.stringContaining("shop--old_web")]));
+  expect(titles.join()).not.toContain("shop--pr1");
+});
