@@ -1,3 +1,4 @@
+import { listClusterCertificates } from "../../manager/features/ingress/acme/required.ts";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -89,6 +90,12 @@ test("removes a preview with one command", async () => {
   });
   expect((await run("stack ls")).stdout).toBe("NAME      SERVICES\nshop      3\n");
   expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Name)).toEqual(["shop_key"]);
+});
+
+test("counts the certificates of all previews toward one share", async () => {
+  writePreviewFile(`x-skein: { http: { host: "\${SKEIN_PREVIEW}.example.com", tls: auto } }`);
+  for (const name of ["pr1", "pr2"]) await deploy(`--preview ${name} --detach`);
+  expect(listClusterCertificates(cluster.world.state).map(({ owner }) => owner)).toEqual(["previews", "previews"]);
 });
 
 describe("isolation", () => {

@@ -1,3 +1,4 @@
+import { getPreviewScope } from "../../base/preview.ts";
 import type { Instant } from "../../base/clock.ts";
 import type { GrantId } from "../../base/id.ts";
 import type { Meta } from "./meta.ts";
@@ -11,6 +12,8 @@ export interface Permissions {
   readonly role: AccessRole;
   /** If set, the permissions apply only to these stacks. */
   readonly stacks?: readonly string[];
+  /** The stacks as the grant lists them. Set only on a caller whose `stacks` also contains previews. */
+  readonly grantedStacks?: readonly string[];
   /** For the "deploy" role: allows service settings that give root access to a node, such as host mounts. */
   readonly privileged?: boolean;
 }
@@ -64,6 +67,6 @@ export function includesPermissions(own: Permissions, other: Permissions): boole
   return (
     hasRequiredRole(role, other.role) &&
     (role === "admin" || privileged === true || other.privileged !== true) &&
-    (stacks === undefined || other.stacks?.every((stack) => stacks.includes(stack)) === true)
+    (stacks === undefined || other.stacks?.every((stack) => stacks.some((each) => [each, getPreviewScope(each)].includes(stack))) === true)
   );
 }

@@ -1,4 +1,4 @@
-import { validateCallerName, validateStackName } from "../../base/access-name.ts";
+import { validateCallerName, validateGrantedStack } from "../../base/access-name.ts";
 import { type Instant, nanosPerMs } from "../../base/clock.ts";
 import { invalid } from "../../base/error.ts";
 import { type AccessRole, accessRoles, type Grant } from "../cluster/access.ts";
@@ -71,7 +71,7 @@ function parseCredential(
 function validateStacks(stacks: readonly string[], role: AccessRole): void {
   if (role === "admin")
     throw invalid("Stacks: the admin role cannot be limited to stacks; use the deploy or view role");
-  const problem = stacks.map(validateStackName).find((error) => error !== undefined);
+  const problem = stacks.map(validateGrantedStack).find((error) => error !== undefined);
   if (problem !== undefined) throw invalid(`Stacks: ${problem}`);
 }
 

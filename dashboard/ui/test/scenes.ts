@@ -1,3 +1,4 @@
+import { writeFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { assertPresent } from "../../../base/assert.ts";
 import { encodeFrame, encodeMessage } from "../../../base/docker/run-protocol.ts";
@@ -84,6 +85,7 @@ export const scenes: Readonly<Record<string, (tour: Tour, cluster: MemoryCluster
   shop: tourShop,
   dialogs: tourDialogs,
   deploy: tourDeploy,
+  previews: tourPreviews,
   release: tourReleases,
   checks: tourChecks,
   storage: tourStorage,
@@ -224,6 +226,21 @@ async function tourDeploy(tour: Tour, cluster: MemoryCluster): Promise<void> {
   await page.getByRole("link", { name: "Revision 2" }).click();
   await page.getByRole("region", { name: "Changes" }).getByRole("list").waitFor();
   await tour.show("stack-revision");
+}
+
+/** A stack with two previews. */
+async function tourPreviews(tour: Tour, cluster: MemoryCluster): Promise<void> {
+  const planned = await deployShop(cluster);
+  const route = `x-skein: { http: { host: "\${SKEIN_PREVIEW}.preview.example.com", port: 80, tls: "off" } }`;
+  writeFileSync(`${cluster.endpoint.directory}/compose.preview.yml`, `services: { proxy: { ports: !reset [], ${route} } }`);
+  await planned.skein("service", "update", "--detach", "--publish-rm=443", "shop_proxy");
+  for (const flags of [["--preview=pr42"], ["--preview=pr7", "--expires=6h"]]) {
+    await planned.skein("stack", "deploy", "--detach", ...flags);
+    planned.play("work", "wait 5000");
+  }
+  await signIn(tour, cluster);
+  await tour.showPages({ stacks: "/stacks", parent: "/stacks/shop", preview: "/stacks/shop--pr42" });
+  await tour.showDialogs("/stacks/shop--pr42", { remove: "Remove" });
 }
 
 /** A canary update that awaits promotion, a rolling update, an automatic rollback and a paused update. */

@@ -32,6 +32,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/backups       GET /skein/v1/backups/targets  GET /skein/v1/backups/snapshots
     GET /skein/v1/backups/runs  GET /skein/v1/backups/runs/{}
     GET /skein/v1/images
+    GET /skein/v1/previews  GET /skein/v1/previews/{}
     GET /skein/v1/stacks/{}/revisions  GET /skein/v1/stacks/{}/revisions/{}  GET /skein/v1/stacks/{}/revisions/{}/specs
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
@@ -44,6 +45,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/volumes/{}/revert  POST /skein/v1/volumes/{}/preview
     POST /auth                      GET /distribution/{}/json
     POST /services/create           POST /services/{}/update        DELETE /services/{}
+    POST /skein/v1/previews/{}  POST /skein/v1/previews/{}/restored  DELETE /skein/v1/previews/{}
     POST /skein/v1/stacks/{}/deploy  POST /skein/v1/stacks/{}/parts  POST /skein/v1/stacks/{}/rollback
     POST /networks/create           DELETE /networks/{}
     POST /secrets/create            POST /secrets/{}/update         DELETE /secrets/{}

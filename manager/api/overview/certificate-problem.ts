@@ -47,7 +47,7 @@ function checkGrantExpiry(
   const isToken = credential.kind === "token";
   const flags = [
     `--role ${role}`,
-    ...stacks.map((stack) => `--stack ${stack}`),
+    ...stacks.map((stack) => (stack.includes("*") ? `--stack '${stack}'` : `--stack ${stack}`)),
     ...(privileged ? ["--privileged"] : []),
     ...(oidc?.isPipeline ? [`--issuer ${quote(oidc.issuer)}`] : []),
     ...formatClaims(oidc?.claims ?? {}).map((claim) => `--claim ${quote(claim)}`),

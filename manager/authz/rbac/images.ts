@@ -1,7 +1,6 @@
 import { isPreviewScope } from "../../../base/preview.ts";
 import type { Permissions } from "../../../model/cluster/access.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
-import type { PreviewAccess } from "./previews.ts";
 
 /**
  * Whether the permissions grant access to the stack. The name "" stands for objects outside of any stack. Callers that
@@ -29,6 +28,6 @@ export function toVisibleImage(permissions: Permissions, image: StoredImage): St
 export function getDefaultStack({
   stacks = [""],
   grantedStacks = stacks,
-}: Permissions & PreviewAccess): string | undefined {
+}: Permissions): string | undefined {
   return grantedStacks.length === 1 ? grantedStacks.find((stack) => !isPreviewScope(stack)) : undefined;
 }

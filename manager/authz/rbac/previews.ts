@@ -8,13 +8,8 @@ import type { StackView } from "../../../model/stack/stack.ts";
  * with a similar name, so the names come from the cluster state. All other checks then compare exact names.
  */
 
-export interface PreviewAccess {
-  /** The stacks as the grant lists them. Set only if `stacks` also contains previews. */
-  readonly grantedStacks?: readonly string[];
-}
-
 /** Adds the previews that the caller may use to `stacks`. Replaces the result of an earlier call. */
-export function withPreviews(caller: Caller & PreviewAccess, view: StackView | undefined): Caller & PreviewAccess {
+export function withPreviews(caller: Caller, view: StackView | undefined): Caller {
   const { grantedStacks: granted = caller.stacks, ...rest } = caller;
   if (granted === undefined || view === undefined) return caller;
   const added = [...view.stacks()].flatMap(({ id, preview }) =>
@@ -26,7 +21,7 @@ export function withPreviews(caller: Caller & PreviewAccess, view: StackView | u
 
 /** A preview with restored backups contains production data, so `STACK--*` does not cover it. */
 export function coversPreview(
-  { stacks, grantedStacks: granted = stacks }: Permissions & PreviewAccess,
+  { stacks, grantedStacks: granted = stacks }: Permissions,
   { parent, parentData }: Pick<Preview, "parent" | "parentData">,
 ): boolean {
   if (granted === undefined || granted.includes(parent)) return true;

@@ -1,3 +1,4 @@
+import { getMode } from "../../../model/service/service.ts";
 import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
 import { previewFileName } from "../../../base/preview.ts";
@@ -59,9 +60,10 @@ export function toRestoreSpecs(
     const source = view.serviceByName(`${parent}_${key}`);
     const sourceSpec = source && getServingService(source).spec;
     if (getStackName(sourceSpec?.Labels) !== parent || sourceSpec?.Labels[backupLabel.to] === undefined) return [];
-    const { Replicas = 0 } = spec.Mode.Replicated ?? {};
-    if (Replicas === 0 || getNodeVolumeSources(spec.TaskTemplate).length === 0) return [];
-    if (Replicas > 1 && dumpsPrimary(sourceSpec))
+    const mode = getMode(spec.Mode);
+    const replicas = mode.kind === "replicated" ? mode.replicas : 0;
+    if (replicas === 0 || getNodeVolumeSources(spec.TaskTemplate).length === 0) return [];
+    if (replicas > 1 && dumpsPrimary(sourceSpec))
       throw precondition(
         `the backups of service ${sourceSpec.Name} can be restored into only one replica: set services.${key}.deploy.replicas to 1 in ${previewFileName}`,
       );

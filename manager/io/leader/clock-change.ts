@@ -108,5 +108,6 @@ function keepsRetention(key: string, fields: Readonly<Record<string, unknown>>, 
 
 function getRetentionStart(view: View, table: TableName, { id, meta }: Rows[TableName]): Instant | undefined {
   if (table === "volume") return getOldCopy(view.volume(id))?.since ?? 0;
+  if (table === "stack") return view.stack(id)?.preview?.renewedAt;
   return table === "grant" ? meta.createdAt : undefined;
 }

@@ -1,9 +1,11 @@
+import { PreviewExpiry, PreviewList, usePreviews } from "../components/stack/previews.tsx";
+import type { PreviewSummary } from "../../../../model/stack/preview.ts";
 import { Pencil, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
 import { useLocation } from "wouter";
 import { Action } from "../components/action.tsx";
 import { LazyBoundary } from "../components/boundary.tsx";
-import { DetailList, NotFound } from "../components/common.tsx";
+import { DetailList, NotFound, StackLink } from "../components/common.tsx";
 import { pluralize } from "../components/format.ts";
 import { Problems } from "../components/problem/problems.tsx";
 import { ServiceTable } from "../components/service/service-table.tsx";
@@ -33,6 +35,8 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
   const [, navigate] = useLocation();
   const mayDeploy = usePermission("deploy", name);
   const editOperation = useEditStack(name);
+  const previews = usePreviews();
+  const preview = previews.find(({ Name }) => Name === name);
   if (!getStackNames(cluster).includes(name)) return <NotFound kind="stack" />;
   const rows = getServiceRows(cluster).filter(({ service }) => service.stack === name);
   const remove = async (signal: AbortSignal): Promise<void> => {
@@ -55,7 +59,7 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
           title={`Remove stack ${name}`}
           icon={Trash2}
           stack={name}
-          description={`Removes ${name}, including ${pluralize(rows.length, "service")} and its networks, secrets and configs. Volumes are not removed.`}
+          description={`Removes ${name}, including ${pluralize(rows.length, "service")} and its networks, secrets and configs. ${preview === undefined ? "Volumes are not removed." : "The preview's volumes and images are deleted too."}`}
           command={formatCommand("stack rm", name)}
           run={remove}
         />
@@ -71,13 +75,20 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
         {tab === "resources" && <StackResources stack={name} rows={rows} />}
         {tab === "logs" && <StackLogs name={name} rows={rows} />}
         {tab === "history" && <StackHistory key={name} stack={name} />}
-        {!["compose", "history", "resources", "logs"].includes(tab) && <StackServices name={name} rows={rows} />}
+        {!["compose", "history", "resources", "logs"].includes(tab) && <StackServices name={name} rows={rows} previews={previews} />}
       </div>
     </>
   );
 }
 
-function StackServices({ name, rows }: { readonly name: string; readonly rows: readonly ServiceRow[] }): ReactNode {
+interface ServicesProps {
+  readonly name: string;
+  readonly rows: readonly ServiceRow[];
+  readonly previews: readonly PreviewSummary[];
+}
+
+function StackServices({ name, rows, previews }: ServicesProps): ReactNode {
+  const preview = previews.find(({ Name }) => Name === name);
   const routes = useRoutes(rows);
   return (
     <>
@@ -87,6 +98,7 @@ function StackServices({ name, rows }: { readonly name: string; readonly rows: r
         <DetailList
           details={{
             "URLs and ports": <StackEndpoints rows={rows} routes={routes.data ?? []} max={20} />,
+            ...(preview && { "Preview of": <span><StackLink name={preview.Parent} />, <PreviewExpiry preview={preview} /></span> }),
             Services: rows.length,
             "Running tasks": formatTaskCount(rows),
             "Last change": rows.length === 0 ? "" : <LastChange rows={rows} />,
@@ -94,6 +106,7 @@ function StackServices({ name, rows }: { readonly name: string; readonly rows: r
         />
       </Card>
       <ServiceTable rows={rows} isOneStack />
+      <PreviewList previews={previews.filter(({ Parent }) => Parent === name)} />
       <StackMap stack={name} rows={sortByDistanceFromPublishedPorts(rows)} />
     </>
   );

@@ -1,3 +1,5 @@
+import { PreviewExpiry, usePreviews } from "../components/stack/previews.tsx";
+import { sortWithPreviews } from "../../../../client/stack/previews.ts";
 import { Layers, Rocket } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
@@ -24,6 +26,7 @@ export function StacksPage(): ReactNode {
   const cluster = useCluster();
   const allRows = getServiceRows(cluster);
   const routes = useRoutes(allRows);
+  const previews = usePreviews();
   const mayDeploy = usePermission("deploy");
   if (!cluster.isLoaded) return <LoadingOrError />;
   const rowsByStack = Map.groupBy(allRows, ({ service }) => service.stack);
@@ -34,10 +37,18 @@ export function StacksPage(): ReactNode {
   );
   const renderRow = (name: string): ReactNode => {
     const rows = rowsByStack.get(name) ?? [];
+    const preview = previews.find(({ Name }) => Name === name);
     return (
       <tr key={name}>
         <th scope="row">
-          <StackLink name={name} />
+          {preview === undefined ? <StackLink name={name} /> : (
+            <span className="preview-name">
+              <StackLink name={name} />
+              <span className="soft">
+                Preview, <PreviewExpiry preview={preview} />
+              </span>
+            </span>
+          )}
         </th>
         <td>
           <StackHealth rows={rows} />
@@ -62,7 +73,7 @@ export function StacksPage(): ReactNode {
         <RequestErrors errors={[routes.error]} />
         <Table
           columns={columns}
-          rows={getStackNames(cluster)}
+          rows={previews.length === 0 ? getStackNames(cluster) : sortWithPreviews(getStackNames(cluster), previews)}
           renderRow={renderRow}
           empty={
             <EmptyState icon={Layers} title="No stacks yet" action={deploy}>

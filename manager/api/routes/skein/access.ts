@@ -27,7 +27,7 @@ async function listGrants(rows: ReadBackend, { query }: Call): Promise<ApiRespon
 }
 
 async function getWhoami({ node }: LocalContext, { caller }: Call): Promise<ApiResponse> {
-  const { name, role, stacks, privileged, grantId, sessionId } = caller;
+  const { name, role, grantedStacks: stacks = caller.stacks, privileged, grantId, sessionId } = caller;
   const grants = grantId === undefined ? [] : [...(node.appliedRows()?.grants() ?? [])];
   const callerGrant = grants.find(({ id }) => id === (sessionId ?? grantId));
   const whoami = buildResponse<answer.Whoami>({

@@ -132,7 +132,8 @@ test("adds a failed task's masked log only for a webhook that asked for it, and 
   manager.put("task", { ...task, spec: { ...task.spec, ContainerSpec } });
   const text = Buffer.from("ECONNREFUSED 5432 opal-42 ruby-1234 postgres://app:jade@db\n");
   manager.logRecords = [{ kind: "line", text }];
-  const problem = { id: "p", title: "rolled back", cause: "exit (1)", command: "skein", since: now, task: "t1" };
+  const about = { kind: "service", id: "s", name: "web" };
+  const problem = { id: "p", about, title: "rolled back", cause: "exit (1)", command: "skein", since: now, task: "t1" };
   const notifier = new AlertNotifier({
     ...port,
     findProblems: () => [problem],

@@ -1,3 +1,4 @@
+import { jumpClock } from "../../../io/leader/test/jump-clock.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { TestLeader } from "../../../plan/scenario/leader.ts";
@@ -8,6 +9,7 @@ const hourMs = 3_600_000;
 
 async function start() {
   const world = new TestLeader();
+  world.now = 20_000 * 24 * hourMs;
   const deploy = () => new StackClient(world, undefined, "shop--pr1").deploy({ web: "" }, { Preview: { ExpiresInMs: 48 * hourMs } });
   await deploy();
   const elect = (): VirtualLeader => {
@@ -31,14 +33,19 @@ test("removes a preview when its lifetime has passed since the last deploy", asy
 
 test("keeps a preview for a day after the clock has jumped past its expiry", async () => {
   const { world, elect, exists } = await start();
-  world.now += 365 * 24 * hourMs;
-  const cluster = world.state.cluster();
-  world.changeLeader();
-  expect(world.state.cluster()?.clockJumps).not.toEqual(cluster?.clockJumps);
+  jumpClock(world, 365 * 24 * hourMs);
   const { clock } = elect();
   await clock.advance(23 * hourMs);
   world.mustRun({ kind: "expirePreview", id: "shop--pr1" });
   expect(exists()).toBe(true);
   await clock.advance(hourMs + 1_000);
   expect(exists()).toBe(false);
+});
+
+test.each([1, -1])("keeps a preview's expiry when a clock error in direction %i is corrected", async (direction) => {
+  const { world } = await start();
+  const expiresAt = world.now + 48 * hourMs;
+  jumpClock(world, direction * 1_000 * hourMs, false);
+  jumpClock(world, -direction * 1_000 * hourMs, true);
+  expect(world.state.stack("shop--pr1")?.preview?.expiresAt).toBe(expiresAt);
 });
