@@ -29,3 +29,22 @@ test("the workflow of the shop passes --dry-run --strict for a code change", asy
   const stdout = expect.stringMatching(/^restart service shop_web: image /m);
   expect(await deploy("--dry-run", "--strict")).toEqual({ exitCode: 0, stdout, stderr: "" });
 });
+
+test("the workflow of the shop deploys and removes a preview without production's password", async () => {
+  const { directory, cluster, run } = await setUpImageTest();
+  cpSync(join(import.meta.dirname, "../../deploy/examples/shop"), directory, { recursive: true });
+  cluster.enableProxy();
+  cluster.callAs({ name: "previews", role: "deploy", stacks: ["shop--*"] });
+  const workflow = readFileSync(join(directory, ".github/workflows/deploy.yml"), "utf8");
+  const environment = { PREVIEW_DB_PASSWORD: "preview", SHOP_HOST: "shop.test", SHOP_TLS: "internal" };
+  const runStep = (pattern: RegExp, ...flags: readonly string[]) => {
+    const line = pattern.exec(workflow)?.[0].replaceAll('"', "").replace("$PREVIEW", "pr42") ?? "";
+    return run([...line.split(" "), ...flags], { environment });
+  };
+  const { exitCode, stdout, stderr } = await runStep(/stack deploy --preview .* shop/, "--resolve-image=never", "--detach");
+  expect(exitCode, stderr).toBe(0);
+  expect(stdout).toMatch(/^Preview shop--pr42 expires in .*: https:\/\/pr42.preview.shop.test\n$/m);
+  expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Data)).toEqual([btoa("preview")]);
+  expect((await runStep(/stack rm .*/)).stdout).toContain("Removing preview shop--pr42");
+  expect([...cluster.world.state.services()]).toEqual([]);
+});

@@ -1,0 +1,11 @@
+# `skein stack deploy --preview NAME` merges this file into compose.yml.
+services:
+  web:
+    deploy:
+      replicas: 1
+    x-skein:
+      http: { host: "${SKEIN_PREVIEW}.preview.${SHOP_HOST}" }
+
+secrets:
+  db_password:
+    environment: PREVIEW_DB_PASSWORD
