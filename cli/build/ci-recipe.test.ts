@@ -41,7 +41,11 @@ test("the workflow of the shop deploys and removes a preview without production'
     const line = pattern.exec(workflow)?.[0].replaceAll('"', "").replace("$PREVIEW", "pr42") ?? "";
     return run([...line.split(" "), ...flags], { environment });
   };
-  const { exitCode, stdout, stderr } = await runStep(/stack deploy --preview .* shop/, "--resolve-image=never", "--detach");
+  const { exitCode, stdout, stderr } = await runStep(
+    /stack deploy --preview .* shop/,
+    "--resolve-image=never",
+    "--detach",
+  );
   expect(exitCode, stderr).toBe(0);
   expect(stdout).toMatch(/^Preview shop--pr42 expires in .*: https:\/\/pr42.preview.shop.test\n$/m);
   expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Data)).toEqual([btoa("preview")]);

@@ -1,8 +1,8 @@
-import { listClusterCertificates } from "../../manager/features/ingress/acme/required.ts";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { listClusterCertificates } from "../../manager/features/ingress/acme/required.ts";
 import type { Caller } from "../../model/cluster/access.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";

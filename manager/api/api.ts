@@ -6,6 +6,8 @@ import { realRandom } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
+import type { Caller } from "../../model/cluster/access.ts";
+import { withPreviews } from "../authz/rbac/previews.ts";
 import { requireRole } from "../authz/rbac/routes.ts";
 import { features, loadManagerFeatures } from "../features/registry.ts";
 import { withAuthorization } from "./authz/authorize-route.ts";
@@ -134,10 +136,18 @@ export function createApi(options: ApiOptions): Api {
     },
   });
   return {
-    listen: (socket, authenticate = authenticateAsRoot) => server.listen(socket, authenticate),
+    listen: (socket, authenticate = authenticateAsRoot) => server.listen(socket, includePreviews(authenticate, node)),
     cluster: context.cluster,
     close: () => server.close(),
     handle: (request, signal) => serveForwardedRequest({ node, findRoute: findClusterRoute, log, request, signal }),
+  };
+}
+
+function includePreviews(authenticate: Authenticator, node: NodeBackend): Authenticator {
+  const expand = (caller: Caller): Caller => (caller.stacks ? withPreviews(caller, node.appliedRows()) : caller);
+  return (request) => {
+    const caller = authenticate(request);
+    return caller instanceof Promise ? caller.then(expand) : expand(caller);
   };
 }
 

@@ -1,6 +1,6 @@
-import { getPreviewScope } from "../../base/preview.ts";
 import type { Instant } from "../../base/clock.ts";
 import type { GrantId } from "../../base/id.ts";
+import { getPreviewScope } from "../../base/preview.ts";
 import type { Meta } from "./meta.ts";
 import type { ClaimRule } from "./oidc.ts";
 
@@ -67,6 +67,7 @@ export function includesPermissions(own: Permissions, other: Permissions): boole
   return (
     hasRequiredRole(role, other.role) &&
     (role === "admin" || privileged === true || other.privileged !== true) &&
-    (stacks === undefined || other.stacks?.every((stack) => stacks.some((each) => [each, getPreviewScope(each)].includes(stack))) === true)
+    (stacks === undefined ||
+      other.stacks?.every((stack) => stacks.some((each) => [each, getPreviewScope(each)].includes(stack))) === true)
   );
 }

@@ -20,6 +20,7 @@ import { oneServerRequirements, runOneServer } from "./one-server/main.ts";
 import { compareApi } from "./overhead/api.ts";
 import { compareCli } from "./overhead/cli.ts";
 import { compareCpuWithTasks, compareNewLeaders, measureMemoryWithFeatures } from "./overhead/resources.ts";
+import { measurePreviews } from "./previews.ts";
 import { countProcesses } from "./processes.ts";
 import { readsPerSecond } from "./reads.ts";
 import { compareStackDeploys, measureStackScaling } from "./stack-deploy.ts";
@@ -63,6 +64,7 @@ const skeinBenchmarks: Benchmarks = [
   ["reads per second", readsPerSecond],
   ["time to running", timeToRunning],
   ["large stack", measureStackScaling],
+  ["previews", measurePreviews],
   ["leader loss", leaderLoss],
   ["worker loss", workerLoss],
   ["programs", countProcesses],

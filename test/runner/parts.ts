@@ -60,6 +60,7 @@ const soakParts = [
       "test/model/members/members.test.ts",
       "test/model/storage/copies.test.ts",
       "test/model/stacks/stacks.test.ts",
+      "test/model/previews/previews.test.ts",
       "test/model/generations/generations.test.ts",
       "test/model/local-restart.test.ts",
       "test/model/corrupt-rows.test.ts",

@@ -53,9 +53,10 @@ export class PlannedCluster {
       for (const listener of node.commitListeners) listener(applied);
     };
     const getFake = manager.getComponent.bind(manager);
-    // This component uses only the port's view.
-    const port = { view: manager.view } as ComponentPort;
-    manager.getComponent = (create) => (create.name === "createUnrestrictedReader" ? create(port) : getFake(create));
+    // These components use no other part of the port.
+    const port = { view: manager.view, signal: new AbortController().signal } as ComponentPort;
+    manager.getComponent = (create) =>
+      ["createPartStore", "createUnrestrictedReader"].includes(create.name) ? create(port) : getFake(create);
     this.play("nodes w1 w2");
   }
 

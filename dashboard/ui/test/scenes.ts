@@ -232,7 +232,10 @@ async function tourDeploy(tour: Tour, cluster: MemoryCluster): Promise<void> {
 async function tourPreviews(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const planned = await deployShop(cluster);
   const route = `x-skein: { http: { host: "\${SKEIN_PREVIEW}.preview.example.com", port: 80, tls: "off" } }`;
-  writeFileSync(`${cluster.endpoint.directory}/compose.preview.yml`, `services: { proxy: { ports: !reset [], ${route} } }`);
+  writeFileSync(
+    `${cluster.endpoint.directory}/compose.preview.yml`,
+    `services: { proxy: { ports: !reset [], ${route} } }`,
+  );
   await planned.skein("service", "update", "--detach", "--publish-rm=443", "shop_proxy");
   for (const flags of [["--preview=pr42"], ["--preview=pr7", "--expires=6h"]]) {
     await planned.skein("stack", "deploy", "--detach", ...flags);

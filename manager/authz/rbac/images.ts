@@ -25,9 +25,6 @@ export function toVisibleImage(permissions: Permissions, image: StoredImage): St
  * Returns the stack to use if a request has no `stack` parameter. Returns undefined if the caller is limited to a list
  * of several stacks, because the choice would be ambiguous.
  */
-export function getDefaultStack({
-  stacks = [""],
-  grantedStacks = stacks,
-}: Permissions): string | undefined {
+export function getDefaultStack({ stacks = [""], grantedStacks = stacks }: Permissions): string | undefined {
   return grantedStacks.length === 1 ? grantedStacks.find((stack) => !isPreviewScope(stack)) : undefined;
 }

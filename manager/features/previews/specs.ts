@@ -1,4 +1,3 @@
-import { getMode } from "../../../model/service/service.ts";
 import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
 import { previewFileName } from "../../../base/preview.ts";
@@ -10,6 +9,7 @@ import { parseSchedule, scheduleLabel, suspendScheduleLabel } from "../../../mod
 import { dependsOnLabel } from "../../../model/labels/stack.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getServingService } from "../../../model/release/hold.ts";
+import { getMode } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Preview } from "../../../model/stack/preview.ts";
 

@@ -15,7 +15,10 @@ useTestCluster((fresh) => {
 });
 
 function createFile(nodes: readonly TestNode[]): string {
-  const [kept, lost] = nodes.map(({ node }) => `deploy: { placement: { constraints: [node.id == ${node.state().nodeId}] }, update_config: { monitor: 1ms } }`);
+  const [kept, lost] = nodes.map(
+    ({ node }) =>
+      `deploy: { placement: { constraints: [node.id == ${node.state().nodeId}] }, update_config: { monitor: 1ms } }`,
+  );
   return `name: shop
 services:
   db: { image: busybox, volumes: ["data:/data"], secrets: [key], configs: [site], ${kept} }
@@ -36,7 +39,18 @@ function describeProduction(state: View): object {
 }
 
 function listRemains(state: View): readonly string[] {
-  const tables = ["services", "tasks", "networks", "secrets", "configs", "volumes", "images", "layerUploads", "stacks", "stackSpecs"] as const;
+  const tables = [
+    "services",
+    "tasks",
+    "networks",
+    "secrets",
+    "configs",
+    "volumes",
+    "images",
+    "layerUploads",
+    "stacks",
+    "stackSpecs",
+  ] as const;
   return tables.filter((table) => JSON.stringify([...state[table]()]).includes("shop--pr42"));
 }
 
@@ -65,7 +79,13 @@ test("removes all of an expired preview and nothing of production, across a lead
   await leader.stop();
   expect(getState(manager).stack("shop--pr42")?.preview?.removal).toBeUndefined();
   await until("the removal on the available node", async () => !kept.engine.volumeStore.has("shop--pr42_data"));
-  const lostId = assertPresent(lost.node.state().nodeId ?? getState(manager).stack("shop--pr42")?.preview?.removal?.nodeIds.find((id) => id !== kept.node.state().nodeId), "the node");
+  const lostId = assertPresent(
+    lost.node.state().nodeId ??
+      getState(manager)
+        .stack("shop--pr42")
+        ?.preview?.removal?.nodeIds.find((id) => id !== kept.node.state().nodeId),
+    "the node",
+  );
   await until("the node to be down", async () => getState(manager).node(lostId)?.status.state === "down");
   expect((await admin.run("stack ls --format {{.Name}}")).stdout).toBe("shop\n");
   expect((await pipeline.deploy("--preview pr42")).stderr).toContain("is still being removed: choose another name");
@@ -81,6 +101,8 @@ test("removes all of an expired preview and nothing of production, across a lead
   expect(nodes.flatMap(({ engine }) => [...engine.containers.keys()])).toEqual(containers);
   expect(describeProduction(getState(manager))).toEqual(production);
   expect(kept.engine.volumeStore.has("shop_data")).toBe(true);
-  expect([...getState(manager).images()].flatMap(({ owners }) => owners.flatMap(({ tags }) => tags))).toEqual(["app:1"]);
+  expect([...getState(manager).images()].flatMap(({ owners }) => owners.flatMap(({ tags }) => tags))).toEqual([
+    "app:1",
+  ]);
   expect([restarted, ...nodes].some((node) => hasLayer(node, "base"))).toBe(true);
 }, 300_000);

@@ -30,7 +30,9 @@ volumes: { data: {}, cache: {} }`;
 
 function simulateBackups(nodes: readonly TestNode[], disk: SimulatedNode, target: SimulatedTarget): void {
   const replyToPoll = async ({ id }: JobPoll): Promise<JobReport> => {
-    const run = nodes.flatMap((node) => [...(node.node.appliedRows()?.backupRuns() ?? [])]).find(({ job }) => job?.id === id);
+    const run = nodes
+      .flatMap((node) => [...(node.node.appliedRows()?.backupRuns() ?? [])])
+      .find(({ job }) => job?.id === id);
     if (run?.job === undefined || disk.getReport(id) !== undefined) return disk.getReport(id) ?? { state: "running" };
     const { spec: job } = run.job;
     const engine = nodes.find(({ node }) => node.state().nodeId === run.nodeId)?.engine;
@@ -58,7 +60,12 @@ async function finishRelease(nodes: readonly TestNode[], service: string): Promi
   const { node, name } = await until(`the release command of ${service}`, async () =>
     nodes
       .flatMap((node) => [...node.engine.plans].map(([name, { spec }]) => ({ node, name, spec })))
-      .find(({ node, name, spec }) => name.startsWith(service) && spec.ContainerSpec.Args !== undefined && node.engine.containers.get(name)?.state === "running"),
+      .find(
+        ({ node, name, spec }) =>
+          name.startsWith(service) &&
+          spec.ContainerSpec.Args !== undefined &&
+          node.engine.containers.get(name)?.state === "running",
+      ),
   );
   node.engine.exit(name, 0);
   return node;
@@ -73,7 +80,12 @@ test("runs a new preview's release command on the parent's newest backup, and hi
   const developer = await connect(cluster, manager, { name: "dev", role: "deploy", stacks: ["shop"] });
   const pipeline = await connect(cluster, manager, { name: "pr", role: "deploy", stacks: ["shop--*"] });
   const Credentials = { AccessKeyId: "id", SecretAccessKey: "secret" };
-  const request = { Name: "offsite", URL: "s3:http://127.0.0.1:9/bucket", Key: await generateX25519Identity(), Credentials };
+  const request = {
+    Name: "offsite",
+    URL: "s3:http://127.0.0.1:9/bucket",
+    Key: await generateX25519Identity(),
+    Credentials,
+  };
   expect((await manager.request("POST", "/skein/v1/backups/targets", request)).status).toBe(200);
   writeFile(cluster, "compose.yml", file);
   const [production] = await Promise.all([developer.deploy("shop"), finishRelease(nodes, "shop_app")]);
@@ -101,8 +113,12 @@ test("runs a new preview's release command on the parent's newest backup, and hi
   const { exitCode, stdout, stderr } = await deploying;
   expect(exitCode, stderr).toBe(0);
   expect(stdout).toMatch(/^Restoring the backup of shop_app from \S+ into shop--pr42_app$/m);
-  expect(nodes.filter((node) => node.engine.volumeStore.has("shop--pr42_data")).map((node) => node.engine)).toEqual([engine]);
-  expect(Object.keys(getState(manager).serviceByName("shop--pr42_app")?.spec.Labels ?? {}).join()).not.toContain("backup");
+  expect(nodes.filter((node) => node.engine.volumeStore.has("shop--pr42_data")).map((node) => node.engine)).toEqual([
+    engine,
+  ]);
+  expect(Object.keys(getState(manager).serviceByName("shop--pr42_app")?.spec.Labels ?? {}).join()).not.toContain(
+    "backup",
+  );
 
   disk.volumes.set("shop--pr42_data", 4);
   expect(await deploy()).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("keeps its data") });

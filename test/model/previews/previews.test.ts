@@ -24,7 +24,16 @@ test.each(starts)("upholds the invariants of previews, starting from seed %i", a
 });
 
 test("deletes the volumes on nodes that return after the expiry", async () => {
-  const lines = ["preview pr deploy a 1 60000", "work", "work", "kill m1", "kill w1", "kill w2", "leader", "wait 90000"];
+  const lines = [
+    "preview pr deploy a 1 60000",
+    "work",
+    "work",
+    "kill m1",
+    "kill w1",
+    "kill w2",
+    "leader",
+    "wait 90000",
+  ];
   const reached = new Set<string>();
   expect(await findPreviewViolation(lines, { reached })).toBeUndefined();
   expect(reached).toContain("volume on a down node");

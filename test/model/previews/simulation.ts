@@ -21,7 +21,10 @@ const mistakes: Readonly<Record<string, string>> = {
 };
 
 /** Runs a history with previews, and returns the violated invariant, if any. */
-export async function findPreviewViolation(lines: readonly string[], options: SimulationOptions): Promise<string | undefined> {
+export async function findPreviewViolation(
+  lines: readonly string[],
+  options: SimulationOptions,
+): Promise<string | undefined> {
   const simulation = new PreviewSimulation(options);
   try {
     await simulation.setUp();
@@ -45,7 +48,11 @@ class PreviewSimulation {
 
   constructor({ reached = new Set(), ...options }: SimulationOptions) {
     this.#reached = reached;
-    this.cluster = new ClusterSimulation({ ...options, hasStorage: true, compare: (changes) => this.#checkEntry(changes) });
+    this.cluster = new ClusterSimulation({
+      ...options,
+      hasStorage: true,
+      compare: (changes) => this.#checkEntry(changes),
+    });
   }
 
   get #state(): State {
@@ -54,7 +61,8 @@ class PreviewSimulation {
 
   async setUp(): Promise<void> {
     for (const line of ["join w1", "join w2", "work"]) await this.cluster.take(line);
-    for (const stack of permanentStacks) await this.#deploy(new StackClient(this.cluster.world, undefined, stack), stack, "0", "");
+    for (const stack of permanentStacks)
+      await this.#deploy(new StackClient(this.cluster.world, undefined, stack), stack, "0", "");
     await this.cluster.converge();
     this.#production = this.#describeProduction();
   }
@@ -105,7 +113,11 @@ class PreviewSimulation {
       web: `image=app:${version} secret=${stack}_key after=db ${release} ${mistakes[mistake] ?? ""}`,
     };
     const Services = client.toServices(file).map((each) => ({ ...each, Spec: withVolumeLabels(each.Spec, stack) }));
-    return client.deploy(file, { Services, Secrets: [client.toFile(`${stack}_key`, `${stack} ${version}`)], ...options });
+    return client.deploy(file, {
+      Services,
+      Secrets: [client.toFile(`${stack}_key`, `${stack} ${version}`)],
+      ...options,
+    });
   }
 
   #describeProduction(): string {
@@ -123,7 +135,11 @@ class PreviewSimulation {
       assertInvariant(this.cluster.world.now >= deadline, `preview ${id} was removed before its expiry`);
       this.cluster.disposableStacks.add(id);
       this.#reached.add(deadline === 0 ? "removed" : "expired");
-      if ([...this.#state.volumes()].some((copy) => copy.stack === id && this.#state.node(copy.nodeId)?.status.state === "down"))
+      if (
+        [...this.#state.volumes()].some(
+          (copy) => copy.stack === id && this.#state.node(copy.nodeId)?.status.state === "down",
+        )
+      )
         this.#reached.add("volume on a down node");
     }
   }

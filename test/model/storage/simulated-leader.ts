@@ -1,9 +1,9 @@
-import { createPreviewController } from "../../../manager/features/previews/io/preview-controller.ts";
 import { Duplex } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import { createBackupController } from "../../../manager/features/backups/io/backup-controller.ts";
 import { createMoveController } from "../../../manager/features/moves/io/move-controller.ts";
+import { createPreviewController } from "../../../manager/features/previews/io/preview-controller.ts";
 import { createStackController } from "../../../manager/features/stacks/io/stack-controller.ts";
 import { createStandbyController } from "../../../manager/features/standby/io/standby-controller.ts";
 import type { Controller, Job, LeaderPort } from "../../../manager/io/controller/controller.ts";

@@ -1,4 +1,3 @@
-import { type RemovalRequest, volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import { assertPresent } from "../../../base/assert.ts";
 import { omit } from "../../../base/collections.ts";
 import { asId, type NodeId, type ServiceId, type TaskId } from "../../../base/id.ts";
@@ -29,6 +28,7 @@ import {
   standbyStorageQuery,
   volumeMarkQuery,
 } from "../../../model/parse/node-queries.ts";
+import { type RemovalRequest, volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";

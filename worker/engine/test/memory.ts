@@ -1,9 +1,9 @@
-import { stackLabel } from "../../../model/labels/affinity.ts";
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
 import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
 import { isEngineImageName } from "../../../model/image/engine-name.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Probe } from "../../../model/labels/checks.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
 import { isLocalVolume } from "../../../model/service/mount-kind.ts";
@@ -83,7 +83,10 @@ export class MemoryEngine implements Engine {
   /** If set, volumes are real directories below this directory, in the layout that Docker uses. */
   volumeRoot: string | undefined;
   /** Every local volume that this engine creates is reported as containing data. */
-  readonly volumeStore: MemoryVolumeStore = new MemoryVolumeStore(() => this.volumeRoot, (name) => this.#volumes.get(name)?.labels[stackLabel]);
+  readonly volumeStore: MemoryVolumeStore = new MemoryVolumeStore(
+    () => this.volumeRoot,
+    (name) => this.#volumes.get(name)?.labels[stackLabel],
+  );
   /** Maps the ID of each paused container to an AbortController. Aborting the controller makes the pause expire. */
   readonly paused = new Map<string, AbortController>();
   /** Runs the commands of `exec`. */

@@ -1,8 +1,7 @@
-import { PreviewExpiry, PreviewList, usePreviews } from "../components/stack/previews.tsx";
-import type { PreviewSummary } from "../../../../model/stack/preview.ts";
 import { Pencil, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
 import { useLocation } from "wouter";
+import type { PreviewSummary } from "../../../../model/stack/preview.ts";
 import { Action } from "../components/action.tsx";
 import { LazyBoundary } from "../components/boundary.tsx";
 import { DetailList, NotFound, StackLink } from "../components/common.tsx";
@@ -12,6 +11,7 @@ import { ServiceTable } from "../components/service/service-table.tsx";
 import { StackMap } from "../components/service/stack-map.tsx";
 import { StackActions } from "../components/stack/actions.tsx";
 import { StackHistory } from "../components/stack/history.tsx";
+import { PreviewExpiry, PreviewList, usePreviews } from "../components/stack/previews.tsx";
 import { StackResources } from "../components/stack/resources.tsx";
 import { formatTaskCount, LastChange, StackEndpoints, StackHealth } from "../components/stack/summary.tsx";
 import { useEditStack } from "../components/stack/use-edit-stack.ts";
@@ -75,7 +75,9 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
         {tab === "resources" && <StackResources stack={name} rows={rows} />}
         {tab === "logs" && <StackLogs name={name} rows={rows} />}
         {tab === "history" && <StackHistory key={name} stack={name} />}
-        {!["compose", "history", "resources", "logs"].includes(tab) && <StackServices name={name} rows={rows} previews={previews} />}
+        {!["compose", "history", "resources", "logs"].includes(tab) && (
+          <StackServices name={name} rows={rows} previews={previews} />
+        )}
       </div>
     </>
   );
@@ -98,7 +100,13 @@ function StackServices({ name, rows, previews }: ServicesProps): ReactNode {
         <DetailList
           details={{
             "URLs and ports": <StackEndpoints rows={rows} routes={routes.data ?? []} max={20} />,
-            ...(preview && { "Preview of": <span><StackLink name={preview.Parent} />, <PreviewExpiry preview={preview} /></span> }),
+            ...(preview && {
+              "Preview of": (
+                <span>
+                  <StackLink name={preview.Parent} />, <PreviewExpiry preview={preview} />
+                </span>
+              ),
+            }),
             Services: rows.length,
             "Running tasks": formatTaskCount(rows),
             "Last change": rows.length === 0 ? "" : <LastChange rows={rows} />,

@@ -1,9 +1,9 @@
-import { PreviewExpiry, usePreviews } from "../components/stack/previews.tsx";
-import { sortWithPreviews } from "../../../../client/stack/previews.ts";
 import { Layers, Rocket } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
+import { sortWithPreviews } from "../../../../client/stack/previews.ts";
 import { LoadingOrError, StackLink } from "../components/common.tsx";
+import { PreviewExpiry, usePreviews } from "../components/stack/previews.tsx";
 import { formatTaskCount, LastChange, StackEndpoints, StackHealth } from "../components/stack/summary.tsx";
 import { useRoutes } from "../components/stack/use-routes.ts";
 import { Table } from "../components/table.tsx";
@@ -41,7 +41,9 @@ export function StacksPage(): ReactNode {
     return (
       <tr key={name}>
         <th scope="row">
-          {preview === undefined ? <StackLink name={name} /> : (
+          {preview === undefined ? (
+            <StackLink name={name} />
+          ) : (
             <span className="preview-name">
               <StackLink name={name} />
               <span className="soft">

@@ -68,7 +68,10 @@ function SidebarContent({ onNavigate = () => undefined }: { readonly onNavigate?
 function Account(): ReactNode {
   const caller = useClusterSelector((cluster) => cluster.caller);
   if (caller === undefined) return undefined;
-  const permissions = caller.stacks === undefined ? caller.role : `${caller.role} in ${(caller.grantedStacks ?? caller.stacks).join(", ")}`;
+  const permissions =
+    caller.stacks === undefined
+      ? caller.role
+      : `${caller.role} in ${(caller.grantedStacks ?? caller.stacks).join(", ")}`;
   return (
     <div className="account">
       <User />

@@ -329,11 +329,18 @@ test("keeps an unused certificate that has expired only because of an unconfirme
 test.each([
   ["issuance", 15, "the previews under shop.com have used their share of 15"],
   ["order", 60, "the previews have used their share of 60 orders"],
-] as const)("delays the certificates of previews, but not of production, at their limit for kind %s", (kind, count, message) => {
-  const attempts = createAttempts(kind, count, now - minuteMs).map((attempt) => ({ ...attempt, owner: "previews" }));
-  const rows = [createRow("pr1.shop.com", { attempts }), createRow("pr2.shop.com"), createRow("www.shop.com")];
-  const required = rows.slice(1).map((row) => ({ ...row, owner: row.host.startsWith("pr") ? "previews" : "stack shop" }));
-  const result = planCertificates({ now, ingress, rows, required, isSuspended: false, running: new Map() });
-  expect(listOrdered(result)).toEqual(["www.shop.com"]);
-  expect(result.saved).toMatchObject([{ host: "pr2.shop.com", failure: { message: expect.stringContaining(message) } }]);
-});
+] as const)(
+  "delays the certificates of previews, but not of production, at their limit for kind %s",
+  (kind, count, message) => {
+    const attempts = createAttempts(kind, count, now - minuteMs).map((attempt) => ({ ...attempt, owner: "previews" }));
+    const rows = [createRow("pr1.shop.com", { attempts }), createRow("pr2.shop.com"), createRow("www.shop.com")];
+    const required = rows
+      .slice(1)
+      .map((row) => ({ ...row, owner: row.host.startsWith("pr") ? "previews" : "stack shop" }));
+    const result = planCertificates({ now, ingress, rows, required, isSuspended: false, running: new Map() });
+    expect(listOrdered(result)).toEqual(["www.shop.com"]);
+    expect(result.saved).toMatchObject([
+      { host: "pr2.shop.com", failure: { message: expect.stringContaining(message) } },
+    ]);
+  },
+);

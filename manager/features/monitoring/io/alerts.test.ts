@@ -250,10 +250,15 @@ test("sends no alert about a preview, but does for an ordinary stack with a simi
   for (const id of ["shop--pr1", "shop--old"]) {
     manager.put("stack", { id, meta, revisions, ...(id === "shop--pr1" && { preview }) });
     const spec = sample.spec(`${id}_web`, { Labels: { "com.docker.stack.namespace": id } });
-    manager.put("service", sample.service(id, spec, { updateStatus: { state: "paused", startedAt: now, message: "failed" } }));
+    manager.put(
+      "service",
+      sample.service(id, spec, { updateStatus: { state: "paused", startedAt: now, message: "failed" } }),
+    );
   }
   await watch(new AlertNotifier(port), 600);
   const titles = texts();
-  expect(titles).toEqual(expect.arrayContaining([expect.stringContaining("stack shop--old"), expect.stringContaining("shop--old_web")]));
+  expect(titles).toEqual(
+    expect.arrayContaining([expect.stringContaining("stack shop--old"), expect.stringContaining("shop--old_web")]),
+  );
   expect(titles.join()).not.toContain("shop--pr1");
 });

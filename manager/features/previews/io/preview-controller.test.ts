@@ -1,6 +1,6 @@
-import { jumpClock } from "../../../io/leader/test/jump-clock.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
+import { jumpClock } from "../../../io/leader/test/jump-clock.ts";
 import { TestLeader } from "../../../plan/scenario/leader.ts";
 import { StackClient } from "../../stacks/test/client.ts";
 import { createPreviewController } from "./preview-controller.ts";
@@ -10,7 +10,8 @@ const hourMs = 3_600_000;
 async function start() {
   const world = new TestLeader();
   world.now = 20_000 * 24 * hourMs;
-  const deploy = () => new StackClient(world, undefined, "shop--pr1").deploy({ web: "" }, { Preview: { ExpiresInMs: 48 * hourMs } });
+  const deploy = () =>
+    new StackClient(world, undefined, "shop--pr1").deploy({ web: "" }, { Preview: { ExpiresInMs: 48 * hourMs } });
   await deploy();
   const elect = (): VirtualLeader => {
     const leader = new VirtualLeader(world, (port) => [createPreviewController(port)]);
