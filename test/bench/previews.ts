@@ -32,7 +32,7 @@ export async function measurePreviews(): Promise<readonly Row[]> {
         `http://${leader.address}/hostname`,
       ];
       await until({ what: `a response from ${name}`, timeoutMs: 120_000, everyMs: 50 }, () =>
-        run(curl).then(
+        run(skeinCluster.lab.wrapCommand("client", curl)).then(
           () => true,
           () => false,
         ),
