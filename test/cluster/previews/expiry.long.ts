@@ -74,18 +74,12 @@ test("removes all of an expired preview and nothing of production, across a lead
   const containers = [...kept.engine.containers.keys()].filter((name) => name.startsWith("shop_"));
 
   expect(await pipeline.deploy("--preview pr42 --profile files --expires 15s")).toMatchObject({ exitCode: 0 });
+  const lostId = assertPresent(lost.node.state().nodeId, "the node ID");
   await lost.stop();
   expect(leader.node.presumedLeader()).toBeDefined();
   await leader.stop();
   expect(getState(manager).stack("shop--pr42")?.preview?.removal).toBeUndefined();
   await until("the removal on the available node", async () => !kept.engine.volumeStore.has("shop--pr42_data"));
-  const lostId = assertPresent(
-    lost.node.state().nodeId ??
-      getState(manager)
-        .stack("shop--pr42")
-        ?.preview?.removal?.nodeIds.find((id) => id !== kept.node.state().nodeId),
-    "the node",
-  );
   await until("the node to be down", async () => getState(manager).node(lostId)?.status.state === "down");
   expect((await admin.run("stack ls --format {{.Name}}")).stdout).toBe("shop\n");
   expect((await pipeline.deploy("--preview pr42")).stderr).toContain("is still being removed: choose another name");

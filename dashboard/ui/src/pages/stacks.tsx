@@ -74,7 +74,7 @@ export function StacksPage(): ReactNode {
       <div className="storage-page">
         <RequestErrors errors={[routes.error]} />
         <Table
-          columns={columns}
+          columns={previews.length === 0 ? columns : { ...columns, Stack: "15rem" }}
           rows={previews.length === 0 ? getStackNames(cluster) : sortWithPreviews(getStackNames(cluster), previews)}
           renderRow={renderRow}
           empty={
