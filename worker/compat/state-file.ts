@@ -22,6 +22,7 @@ export interface StateFile {
   readonly assignments: readonly AssignmentItem[];
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
+  readonly listedManagers?: readonly string[] | undefined;
   /** See `SavedState.engineRun`. Older versions ignore this field, and omit it when they write the file. */
   readonly engineRun?: string | undefined;
   /**

@@ -60,6 +60,8 @@ import { TunnelRequestHandler } from "./session/tunnel-handler.ts";
 import { type SavedState, StateStore } from "./state/store.ts";
 import { VolumeReporter } from "./volumes/reporter.ts";
 
+const maxListedManagers = 64;
+
 export interface WorkerOptions extends FeatureOptions {
   readonly nodeId: NodeId;
   readonly stateDir: string;
@@ -295,10 +297,13 @@ class WorkerImpl implements Worker {
       engineDirectory: async () => (await engine.info()).directory,
       onChange: (exhaustedDisks) => this.#session.updateDescription({ exhaustedDisks }),
     });
+    // A manager that a recovery has replaced may boot again, and would stop the tasks of the recovered cluster.
+    let { listedManagers = [] } = savedState;
+    const unlistedManagers = options.managers().filter((address) => !listedManagers.includes(address));
     this.#session = new Session({
       ...{
         ...sharedOptions,
-        managers: union(savedState.managers, options.managers()),
+        managers: union(savedState.managers, unlistedManagers),
         leader: options.leader,
         dataPathAddress: options.dataPathAddress,
       },
@@ -316,7 +321,10 @@ class WorkerImpl implements Worker {
       onSearching: (isSearching) => this.#executor.setLeaderless(isSearching),
       // The node was removed from the swarm, so its tasks have been replaced for good.
       onAccessDenied: () => this.#executor.setLeaderless(false),
-      onManagers: () => this.#save(),
+      onManagers: (addresses) => {
+        listedManagers = union(listedManagers, addresses).slice(-maxListedManagers);
+        this.#save();
+      },
       onCertificateRejected: () => options.onCertificateRejected?.(),
       logs: this.#logs,
       topics: {
@@ -341,6 +349,7 @@ class WorkerImpl implements Worker {
       assignments: this.#assignments,
       reports: this.#reports(),
       managers: this.#session.managers,
+      listedManagers,
       engineRun: this.#executor.engineRun,
       images: [...this.#actions.images.pulled],
     }));

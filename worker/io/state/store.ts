@@ -15,6 +15,8 @@ export interface SavedState {
   readonly assignments: Assignments;
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
+  /** All addresses that a leader has ever listed as managers. Only `managers` decides whether they are dialed. */
+  readonly listedManagers?: readonly string[] | undefined;
   /** The run of the engine in which the worker last checked all containers. See `Engine.identifyRun`. */
   readonly engineRun?: string | undefined;
   /** The IDs of images pulled for tasks, with the time that each was last needed. */
@@ -73,7 +75,8 @@ export class StateStore {
     } = file.hasJournal ? fromJournalEntries(await this.#journal.load()) : file;
     const proxyFiles = (proxyItems.length > 0 && (await this.#proxyFiles?.load())) || [];
     const byKey = new Map([...assignments, ...proxyItems, ...proxyFiles].map((item) => [getItemKey(item), item]));
-    return { assignments: byKey, reports, images, managers: file.managers, engineRun: file.engineRun };
+    const { managers, listedManagers, engineRun } = file;
+    return { assignments: byKey, reports, images, managers, ...(listedManagers && { listedManagers }), engineRun };
   }
 
   /** Sets the function that provides the state to save. The function is called for each write. */
@@ -113,9 +116,9 @@ export class StateStore {
     }
   }
 
-  async #writeToDisk({ assignments, reports, images, managers, engineRun }: SavedState): Promise<void> {
+  async #writeToDisk({ assignments, reports, images, managers, listedManagers, engineRun }: SavedState): Promise<void> {
     const state = { ...toStoredItems(assignments), reports, images };
-    const header = { version: 1, nodeId: this.#nodeId, managers, engineRun } as const;
+    const header = { version: 1, nodeId: this.#nodeId, managers, listedManagers, engineRun } as const;
     if (this.#isClosing && getTotalConfigBytes(state.assignments) <= maxFileBytes) {
       await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
       await this.#journal.remove();
