@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Problem } from "../../../model/api/live.ts";
 import { detectAlertFormat } from "../../../model/cluster/alert.ts";
-import { buildWebhookRequest } from "./alert-message.ts";
+import { buildWebhookRequest, labelDrillProblems } from "./alert-message.ts";
 
 const problem: Problem = {
   id: "tasks/x",
@@ -38,4 +38,10 @@ test("sends the full problem as JSON to a webhook that is not a known chat servi
     problem,
     text: expect.stringContaining("web is not running"),
   });
+});
+
+test("labels the alerts of a restored cluster until the restore is confirmed", () => {
+  const getTitle = (cluster: object) => labelDrillProblems({ cluster: () => cluster as never }, [problem])[0]?.title;
+  expect(getTitle({ restoredAt: 1 })).toBe("[Restored cluster, possibly a drill] web is not running");
+  expect(getTitle({})).toBe("web is not running");
 });

@@ -1,5 +1,7 @@
 import type { Problem } from "../../../model/api/live.ts";
 import type { Alert, NotifiedProblem } from "../../../model/cluster/alert.ts";
+import { mayBeDrill } from "../../../model/cluster/generation.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import type { Notice } from "../feature.ts";
 
 export type AlertMessage =
@@ -44,6 +46,13 @@ export function buildWebhookRequest(
     case "heartbeat":
       return { method: "GET", url, headers: {}, body: "" };
   }
+}
+
+/** A drill has the webhooks of the real cluster, so its alerts must not look like the alerts of that cluster. */
+export function labelDrillProblems(view: Pick<View, "cluster">, problems: readonly Problem[]): readonly Problem[] {
+  const cluster = view.cluster();
+  if (cluster === undefined || !mayBeDrill(cluster)) return problems;
+  return problems.map((problem) => ({ ...problem, title: `[Restored cluster, possibly a drill] ${problem.title}` }));
 }
 
 function formatLines(message: AlertMessage): readonly string[] {

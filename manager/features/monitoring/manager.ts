@@ -1,5 +1,6 @@
 import { isHeartbeat } from "../../../model/cluster/alert.ts";
 import type { ManagerFeature } from "../feature.ts";
+import { labelDrillProblems } from "./alert-message.ts";
 import { checkManagerCount } from "./api/doctor.ts";
 import { commands } from "./commands.ts";
 import { createAlertController } from "./io/alerts.ts";
@@ -13,7 +14,12 @@ import { post } from "./io/webhook.ts";
 export const managerFeature: ManagerFeature = {
   commands,
   createControllers: (port) => [
-    createAlertController({ ...port, post, readTaskOutput: (task, signal) => readTaskOutput(port, task, signal) }),
+    createAlertController({
+      ...port,
+      post,
+      findProblems: (view, now) => labelDrillProblems(view, port.findProblems(view, now)),
+      readTaskOutput: (task, signal) => readTaskOutput(port, task, signal),
+    }),
     createHeartbeatController({ ...port, post }),
     createUsageController(port.clock, port.getComponent(createUsageCollector)),
   ],
