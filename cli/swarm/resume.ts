@@ -26,7 +26,11 @@ export const resume = command({
     if (running.length > 0) {
       const text = `the original cluster is still running at ${running.join(", ")}. Its managers will stop their tasks, and join this cluster`;
       terminal.warn(`Warning: ${escapeLine(text)}.\n`);
-      await confirmDataLoss(context, { yes });
+      await confirmDataLoss(context, {
+        yes,
+        unattendedError:
+          "this would replace the running cluster with the state of the backup: in a drill, do not resume; otherwise, stop the original managers, or add --yes",
+      });
     }
     const { Warnings } = await api.post<{ readonly Warnings: readonly string[] }>("/skein/v1/resume");
     terminal.printLine(Warnings.length === 0 ? "Scheduled jobs resumed." : `Nothing to do: ${Warnings.join("; ")}.`);

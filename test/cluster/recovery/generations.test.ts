@@ -1,7 +1,8 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
+import { getStatePaths } from "../../../node/state/identity.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { startPair, waitForVotes } from "../harness/managers.ts";
@@ -51,7 +52,12 @@ test("replaces the original manager only after `swarm resume`, even if the drill
   await startTask(first, "during-drill", first);
 
   expect((await restored.request("GET", "/info")).body.Swarm.Warnings.join()).toContain("skein swarm resume");
-  expect((await run(restored, "swarm resume")).stderr).toContain(`is still running at ${first.address}`);
+  expect(await run(restored, "swarm resume")).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("add --yes"),
+  });
+  expect(restored.node.appliedRows()?.cluster()?.generation).toBeUndefined();
+  expect((await run(restored, "swarm resume --yes")).stderr).toContain(`is still running at ${first.address}`);
   await until("the manager to become a worker", async () => first.node.state().role === "worker");
   await untilStopped(first);
   await untilReady(restored, first);
@@ -60,7 +66,7 @@ test("replaces the original manager only after `swarm resume`, even if the drill
 test("makes a replaced manager leave if the recovered cluster has removed it", async () => {
   const [first, restored] = await restoreBeside();
   expect(await run(restored, `node rm --force ${idOf(first)}`)).toMatchObject({ exitCode: 0 });
-  await run(restored, "swarm resume");
+  await run(restored, "swarm resume --yes");
   const error = await until("the manager to leave", async () => first.node.state().error);
   expect(error).toMatch(/has replaced it as the manager.*was removed from this swarm/);
   expect(first.node.state().local).toBe("inactive");
@@ -112,4 +118,62 @@ test("fails over to the manager without a vote, and makes the returning leader t
   await until("the loss to be noticed", async () => !back.node.hasLeader);
   expect(await run(back, "swarm failover --yes")).toMatchObject({ exitCode: 0 });
   await waitForVotes(back, [back], [await cluster.start("m2")]);
+});
+
+test("fails over with autolock, and the returning leader stays locked under the same key", async () => {
+  const [first, joined] = await startPair(cluster);
+  await run(first, "swarm update --autolock");
+  const key = (await first.request("GET", "/swarm/unlockkey")).body;
+  const isLockedOnDisk = ({ stateDir }: TestNode): boolean =>
+    "locked" in JSON.parse(readFileSync(getStatePaths(stateDir).identity, "utf8"));
+  const boot = async (name: string): Promise<TestNode> => {
+    const node = await cluster.start(name);
+    expect(node.node.state().local).toBe("locked");
+    expect((await run(node, "swarm failover --yes")).stderr).toContain("swarm unlock");
+    expect((await node.request("POST", "/swarm/unlock", key)).status).toBe(200);
+    return node;
+  };
+  await until("the lock of m2", async () => isLockedOnDisk(joined));
+  await startTask(first, "web", first);
+  await first.stop();
+  await joined.stop();
+  const second = await boot("m2");
+  expect(await run(second, "swarm failover --yes")).toMatchObject({ exitCode: 0 });
+  expect((await second.request("GET", "/swarm/unlockkey")).body).toEqual(key);
+  await run(second, "service rm web");
+
+  const back = await boot("m1");
+  await waitForVotes(second, [second], [back]);
+  await untilStopped(back);
+  await until("the lock of m1", async () => isLockedOnDisk(back));
+  await back.stop();
+  await second.stop();
+  await untilReady(await boot("m2"), await boot("m1"));
+});
+
+test("keeps a worker of the recovered cluster away from the replaced leader while the new leader is down", async () => {
+  const [first, second] = await startPair(cluster);
+  await waitForVotes(first, [first], [second]);
+  const worker = await cluster.start("w1");
+  const { JoinTokens } = (await first.request("GET", "/swarm")).body;
+  await worker.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens.Worker });
+  await untilReady(second, worker);
+  await first.stop();
+  await until("the loss to be noticed", async () => !second.node.hasLeader);
+  expect(await run(second, "swarm failover --yes")).toMatchObject({ exitCode: 0 });
+  await startTask(second, "newer", worker);
+  await second.stop();
+  await worker.stop();
+
+  const back = await cluster.start("m1");
+  const rebooted = await cluster.start("w1");
+  await until("the old leader", async () => back.node.isLeader);
+  const since = cluster.logs.length;
+  const listDials = () => cluster.logs.slice(since).match(/^w1 .*session with the leader.*$/gm) ?? [];
+  await until("several attempts of the worker", async () => listDials().length >= 3);
+  expect(listDials().filter((line) => !line.includes(second.address))).toEqual([]);
+  const leader = await cluster.start("m2");
+  await waitForVotes(leader, [leader], [back]);
+  await untilReady(leader, rebooted);
+  expect(rebooted.engine.calls.filter((call) => /^(stop|kill|remove)/.test(call))).toEqual([]);
 });
