@@ -27,7 +27,7 @@ export const name: Field<string> = {
   read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, 255)),
 };
 
-const mark = objectSchema<Omit<VolumeMark, "isUnverified">>(
+const mark = objectSchema<Omit<VolumeMark, "isUnverified" | "isProvisional">>(
   { at: count, isSuperseded: flag, replacedBy: name, replaces: list(name, maxReplacedStores), signature: name },
   { defaults: { at: 0 } },
 );

@@ -1,4 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
 import type { Volume } from "../cluster/volume.ts";
 import { isSame } from "../service/spec-equality.ts";
 import { getOldCopy, getReservation, getSuccessorHost, isDeletedCopy, servesTasks } from "./copy-state.ts";
@@ -17,6 +18,8 @@ export interface VolumeMark {
   readonly signature?: string;
   /** Set by the leader if the signature is not valid. Such a mark never affects another node's copy. */
   readonly isUnverified?: boolean;
+  /** Set by the leader if the signature is valid only until `swarm resume`. The mark is then signed again. */
+  readonly isProvisional?: boolean;
 }
 
 export interface MarkRequest {
@@ -45,7 +48,7 @@ export function getMissingMark(copy: Volume): VolumeMark | undefined {
   const mark: VolumeMark = isSuperseded
     ? { at: decidedAt, isSuperseded, ...(replacedBy && { replacedBy }) }
     : { at: decidedAt, ...(replaces !== undefined && replaces.length > 0 && { replaces }) };
-  return isSame(mark, copy.mark) ? undefined : mark;
+  return isSame(mark, copy.mark && omit(copy.mark, ["isProvisional"])) ? undefined : mark;
 }
 
 /** Returns the time of the last decision about the copy. A decision from before the copy existed does not apply to it. */

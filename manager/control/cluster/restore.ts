@@ -106,6 +106,10 @@ export function resumeSchedules(draft: Draft, _command: unknown, { now }: Pick<C
   const manager = assertPresent([...draft.nodes()].find(isOrWillBeManager), "a manager");
   const generation = getNextGeneration(cluster, manager.id, now);
   draft.put("cluster", { ...omit(cluster, ["schedulesSuspendedAt", "restoredAt"]), generation });
+  // The leader then stores these marks again, with the cluster's permanent key.
+  for (const copy of [...draft.volumes()])
+    if (copy.mark?.isProvisional === true)
+      draft.put("volume", { ...copy, mark: { ...omit(copy.mark, ["isProvisional"]), isUnverified: true } });
   return done;
 }
 

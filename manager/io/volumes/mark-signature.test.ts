@@ -1,8 +1,11 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
 import { parseInventoryReply } from "../../../model/parse/volume-message.ts";
 import { getMissingMark, type VolumeMark } from "../../../model/volume/mark.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { createDraft } from "../../store/draft.ts";
+import { apply } from "../../store/state.ts";
 import { signMark, verifyMarks } from "./mark-signature.ts";
 
 /** Runs a database on w1. The node w2 has joined, and has not sent its first report. */
@@ -35,6 +38,13 @@ test.each<[string, (setup: Setup) => VolumeMark]>([
   ["was signed for another node", ({ sign, claim }) => sign(claim, { name: "data", storeId: "w3" })],
   ["was signed with another time", ({ sign, claim }) => ({ ...sign({ ...claim, at: 5 }), ...claim })],
   ["was signed for another copy", ({ sign, claim }) => ({ ...sign({ ...claim, replaces: ["w3"] }), ...claim })],
+  [
+    "was signed in a drill",
+    ({ world, claim }) => {
+      const cluster = () => ({ ...world.state.cluster(), restoredAt: 5 });
+      return signMark(Object.assign(Object.create(world.state), { cluster }), { name: "data", storeId: "w2" }, claim);
+    },
+  ],
   ["is older than the other copy", ({ sign, claim }) => sign({ ...claim, at: 5 })],
   [
     "was signed with another key",
@@ -49,6 +59,22 @@ test.each<[string, (setup: Setup) => VolumeMark]>([
   expect(setup.isStopping()).toBe(false);
   for (const line of ["restart db", "work"]) setup.scenario.run(line);
   expect(setup.scenario.run("tasks db")).toContain("db.1b running on w1");
+});
+
+test("accepts the marks of a restored cluster, and signs them again after `swarm resume`", () => {
+  const { world, report, sign, isStopping, claim } = setUp();
+  const draft = createDraft(world.state);
+  draft.put("cluster", { ...world.state.cluster(), restoredAt: 5 });
+  apply(world.state, { index: world.state.index + 1, nowMs: world.now, changes: draft.changes() });
+  const provisional = sign(claim);
+  report("w2", provisional);
+  expect(isStopping()).toBe(true);
+  const getMissing = () => getMissingMark(world.state.volume(volumeId(asId("w2"), "data")));
+  expect(getMissing()).toBeUndefined();
+  world.mustRun({ kind: "resumeSchedules" });
+  expect(getMissing()).toEqual(claim);
+  report("w2", sign(claim));
+  expect(getMissing()).toBeUndefined();
 });
 
 test("does not sign a claim that a node has made up", () => {
