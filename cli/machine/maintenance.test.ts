@@ -390,3 +390,37 @@ describe("rm", () => {
     expect(fleet.events).toEqual([]);
   });
 });
+
+describe("a leader and a manager without a vote", () => {
+  function createPair(): FakeFleet {
+    const fleet = new FakeFleet("m1 m2");
+    fleet.server("m2").labels["skein.voter"] = "false";
+    return fleet;
+  }
+
+  test("upgrades the leader last, and only with --allow-quorum-loss", async () => {
+    const fleet = createPair();
+    await expect(upgrade(fleet)).rejects.toThrow("m1 is the only manager with a vote");
+    expect(fleet.events).toEqual([]);
+    await upgrade(fleet, { allowQuorumLoss: true });
+    expect(listEvents(fleet, /^install/)).toBe("install m2 new, install m1 new");
+  });
+
+  test.each(["m1", "m2"])("removes %s, and keeps the other manager", async (name) => {
+    const fleet = createPair();
+    const request = { names: [name], force: false, confirmRisks: async () => undefined, onRemoved: () => undefined };
+    await removeNodes({ ...fleet.maintenance(), ...request });
+    expect(fleet.events).toContain(`leave ${name}`);
+    expect(fleet.servers.filter(({ role }) => role === "manager").map((server) => server.name)).toEqual([
+      name === "m1" ? "m2" : "m1",
+    ]);
+  });
+
+  test("does not remove the leader while the other manager is off", async () => {
+    const fleet = createPair();
+    fleet.server("m2").isOff = true;
+    const request = { names: ["m1"], force: true, confirmRisks: async () => undefined, onRemoved: () => undefined };
+    await expect(removeNodes({ ...fleet.maintenance(), ...request })).rejects.toThrow("would cause loss of quorum");
+    expect(fleet.events).toEqual([]);
+  });
+});

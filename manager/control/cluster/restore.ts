@@ -2,7 +2,7 @@ import { assertPresent } from "../../../base/assert.ts";
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { voterLabel } from "../../../base/voter-label.ts";
+import { declinesVote, voterLabel } from "../../../base/voter-label.ts";
 import type { SuspendedWork } from "../../../model/cluster/backup.ts";
 import type { Command, CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
 import { getNextGeneration, listReplacedManagers, mayBeDrill } from "../../../model/cluster/generation.ts";
@@ -52,9 +52,12 @@ export function resumeFromOlderState(
 ): CommandResult {
   recordRecovery(draft, command, context.now);
   const hadNoVote = draft.node(command.nodeId)?.manager?.isNonVoter === true;
+  const partner = command.lost.length === 1 ? command.lost.map((id) => draft.node(id))[0] : undefined;
   takeOver(draft, command);
-  const [voterId, ...others] = command.lost;
-  if (hadNoVote && voterId !== undefined && others.length === 0) swapPair(draft, command.nodeId, voterId, context);
+  if (partner !== undefined && hadNoVote) swapPair(draft, command.nodeId, partner.id, context);
+  // A manager without a vote cannot cost the quorum, so the pair continues.
+  else if (partner?.manager?.isNonVoter === true && declinesVote(partner.spec))
+    draft.put("node", { ...requireRow(draft, "node", partner.id), spec: partner.spec });
   for (const { onClusterRestore } of context.features) onClusterRestore?.(draft, context.now);
   failUnfinishedReleases(draft);
   // Volumes may have been moved, recovered or deleted since this state, so placement waits for new reports.

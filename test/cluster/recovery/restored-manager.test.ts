@@ -53,6 +53,20 @@ test("a restored sole voter stops leading, and a failover continues with the non
   expect(hasConfig(second, "older")).toBe(false);
 });
 
+test("keeps the manager without a vote when the user continues with the restored voter's state", async () => {
+  const [first, second] = await startPair(cluster);
+  await waitForVotes(first, [first], [second]);
+  await restoreAfter(first, (restarted) => write(restarted, "newer", second));
+  const restored = await cluster.start("m1");
+  await until("the conflict", async () =>
+    /older cluster state/.test((await restored.request("GET", "/configs")).body.message),
+  );
+  expect((await restored.request("POST", "/swarm/init", { ForceNewCluster: true })).status).toBe(200);
+  await write(restored, "older", second);
+  await waitForVotes(restored, [restored], [second]);
+  expect(hasConfig(second, "newer")).toBe(false);
+});
+
 const getRaftId = (via: TestNode, { address }: TestNode) =>
   via.node.raftMembers.find((member) => member.address === address)?.id;
 
