@@ -1,4 +1,6 @@
+import { ignoreNotFound } from "../../client/api/api.ts";
 import { exportRevision, exportRunningStack } from "../../client/stack/export.ts";
+import { listRevisions } from "../../client/stack/revisions.ts";
 import { command } from "../command.ts";
 import { uintFlag } from "../flag.ts";
 import { isViewer } from "./viewer.ts";
@@ -18,6 +20,12 @@ export const exportStack = command({
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, { revision }, [stack = ""]) => {
     const text = await (revision === undefined ? exportRunningStack(api, stack) : exportRevision(api, stack, revision));
+    const history = revision === undefined ? await ignoreNotFound(listRevisions(api, stack)) : undefined;
+    const [last, success] = [history?.at(-1), history?.findLast(({ State }) => State === "succeeded")];
+    if (last !== undefined && success !== undefined && last !== success)
+      terminal.warn(
+        `note: revision ${last.Number} has not succeeded, so the file may mix several revisions. To export the last success, run: skein stack export --revision ${success.Number} ${stack}\n`,
+      );
     const { print } = terminal.isInteractive ? terminal : terminal.exact;
     if (await isViewer(api))
       print(

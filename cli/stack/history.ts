@@ -1,5 +1,5 @@
 import { CliError } from "../../client/error.ts";
-import { describeMessage, listRevisions } from "../../client/stack/revisions.ts";
+import { describeMessage, isPartlyRunning, listRevisions } from "../../client/stack/revisions.ts";
 import { listStackServices } from "../../client/stack/services.ts";
 import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { shortenDigests } from "../../client/text/image.ts";
@@ -57,7 +57,7 @@ export const history = command({
       isComplete ? text : truncate(text.replaceAll(/\s+/g, " "), maxCellLength);
     const formatNames = (names: readonly string[]): string =>
       shorten(names.map((name) => name.replace(`${stack}_`, "")).join(", "));
-    const isMixed = revisions.filter(({ Running = [] }) => Running.length > 0).length > 1;
+    const isMixed = isPartlyRunning(revisions);
     const formatRunning = ({ Running = [] }: StackRevisionSummary): string =>
       isMixed || Running.length === 0 ? formatNames(Running) : "yes";
     const formatImages = (revision: StackRevisionSummary): string => {

@@ -77,6 +77,31 @@ test("asks before a rollback puts an older image on a writable volume, which --s
   expect(getContainer()?.Image).toBe("db:2");
 });
 
+test("advises a secret definition that keeps a rotation", async () => {
+  const file = (secret: string): string =>
+    `{ services: { db: { image: db, secrets: [pw] } }, secrets: { pw: ${secret} } }`;
+  let stderr = "";
+  for (const [content, flags] of [
+    ["one", ""],
+    ["two", ""],
+    ["one", "--dry-run"],
+  ] as const) {
+    writeFileSync(join(directory, "pw"), content);
+    ({ stderr } = await deployAndWait(file("{ file: pw }"), flags));
+  }
+  const advised = /defines the secret as (.*)/.exec(stderr)?.[1] ?? "";
+  expect(await deploy(file(advised), "--dry-run --strict")).toMatchObject({ exitCode: 0, stderr: "" });
+});
+
+test("does not report the platforms of a new image as a change of the placement", async () => {
+  const digest = (digit: string) => ({ digest: `sha256:${digit.repeat(64)}` });
+  cluster.resolveImages({ Descriptor: digest("a"), Platforms: [{ architecture: "amd64", os: "linux" }] });
+  await deployAndWait(database("data", 1), "--resolve-image=always");
+  cluster.resolveImages({ Descriptor: digest("b"), Platforms: [{ architecture: "arm64", os: "linux" }] });
+  const { stdout } = await deploy(database("data", 2), "--resolve-image=always --dry-run");
+  expect(stdout).toMatch(/^restart service shop_db: image db:1@\S+ → db:2@sha256:b+$/m);
+});
+
 test("truncates a long message without splitting a character", async () => {
   expect((await deploy(database("data"), `-m ${"x".repeat(998)}${"😀".repeat(9)}`)).exitCode).toBe(0);
   expect((await run("stack history --format {{.Message}} shop")).stdout).toBe(`${"x".repeat(998)}…\n`);

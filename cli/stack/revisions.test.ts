@@ -126,7 +126,8 @@ test("lists the revision of each service after a failure", async () => {
   expect(exitCode).toBe(1);
   expect(stderr).toContain("revision 2 of stack shop failed: service shop_api did not converge");
   expect(stderr).toContain("update paused: a new task failed: task: non-zero exit (7)\n");
-  expect(readTable(stderr)).toEqual(["shop_api|0/1|-|failed", "shop_db|1/1|2|running", "shop_web|1/1|1|not deployed"]);
+  expect(readTable(stderr)).toEqual(["shop_api|0/1|-|failed", "shop_db|1/1|1|running", "shop_web|1/1|1|not deployed"]);
+  expect((await run("stack history --format {{.Revision}}:{{.Running}} shop")).stdout).toBe("2:\n1:web, db\n");
   expect(stderr).toMatch(/\nTo restore revision 1, run: skein stack rollback --to 1 shop\n$/);
   expect((await run("stack ls")).stdout).toMatch(/^NAME +SERVICES +STATUS\nshop +3 +revision 2 failed\n$/);
 });
@@ -143,13 +144,46 @@ test("lists a service that has left the file, with the revision that deployed it
     ]);
 });
 
+function deployCanary(version: number) {
+  const [api, web] = [{ image: `api:${version}` }, { image: `web:${version}`, "x-skein": { canary: 1 } }];
+  const services = { api, web, worker: { image: `worker:${version}`, depends_on: ["web"] } };
+  writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
+  return run("stack deploy --resolve-image=never shop");
+}
+
+test("exports the version that serves while a canary waits, and names the last success", async () => {
+  for (const version of [1, 2]) await deployCanary(version);
+  const { stdout, stderr } = await run("stack export shop");
+  expect(stdout.match(/\w+:\d$/gm)?.sort()).toEqual(["api:2", "web:1", "worker:1"]);
+  expect(stderr).toContain("skein stack export --revision 1 shop");
+});
+
+describe("service promote", () => {
+  beforeEach(async () => {
+    for (const version of [1, 2]) await deployCanary(version);
+  });
+
+  test("follows the revision that it resumes, and ends with its table", async () => {
+    const { exitCode, stdout } = await run("service promote shop_web");
+    const rows = ["api", "web", "worker"].map((key) => `shop_${key}|1/1|2|running`);
+    expect([exitCode, readTable(stdout)]).toEqual([0, rows]);
+  });
+
+  test("names the dependent service that fails afterwards", async () => {
+    cluster.pauseTasks();
+    const accepted = new Promise<void>((resolve) => cluster.onChange(resolve));
+    const outcome = run("service promote shop_web");
+    await accepted;
+    for (let rounds = 0; getImage("worker") !== "worker:2" && rounds < 10; rounds += 1)
+      for (const line of ["work", "wait 5000"]) if (getImage("worker") !== "worker:2") cluster.play(line);
+    for (const report of ["1b=ready", "1a=shutdown", "1b=failed:7"]) cluster.play(`report shop_worker.${report}`);
+    cluster.play("wait 1000");
+    const stderr = expect.stringContaining("revision 2 of stack shop failed: service shop_worker did not converge");
+    expect(await outcome).toMatchObject({ exitCode: 1, stderr });
+  });
+});
+
 test("pauses at a canary, and prints an abort that restores the whole stack", async () => {
-  const deployCanary = (version: number) => {
-    const [api, web] = [{ image: `api:${version}` }, { image: `web:${version}`, "x-skein": { canary: 1 } }];
-    const services = { api, web, worker: { image: `worker:${version}`, depends_on: ["web"] } };
-    writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
-    return run("stack deploy --resolve-image=never shop");
-  };
   await deployCanary(1);
   const { exitCode, stdout } = await deployCanary(2);
   expect([exitCode, readTable(stdout)]).toEqual([

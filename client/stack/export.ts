@@ -1,3 +1,4 @@
+import type { Service } from "../../model/api/responses.ts";
 import type { StackRevisionSpecs } from "../../model/stack/api.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
 import { getDependencyKeys } from "../compose/convert/recorded-labels.ts";
@@ -19,7 +20,7 @@ export async function exportRevision(api: Api, stack: string, number: number): P
 
 /** Exports the revision that runs, together with the changes that other commands have made since. */
 export async function exportRunningStack(api: Api, stack: string): Promise<string> {
-  const specs = (await listStackServices(api, stack)).map(({ Spec }) => Spec);
+  const specs = (await listStackServices(api, stack)).map(getServingSpec);
   if (specs.length === 0) throw new CliError(`nothing found in stack: ${stack}`);
   // Docker Swarm and older managers have no stored specs.
   const latest = (await ignoreNotFound(listRevisions(api, stack)))?.at(-1);
@@ -36,6 +37,11 @@ export async function exportRunningStack(api: Api, stack: string): Promise<strin
     };
   });
   return exportCompose(specs, await fetchReferencedNetworks(api, specs), listDependencies(services));
+}
+
+/** While a release command or canary tasks delay an update, the replicas still have the previous spec. */
+function getServingSpec({ Spec, PreviousSpec = Spec, UpdateStatus }: Service): Service["Spec"] {
+  return UpdateStatus?.Phase === undefined ? Spec : PreviousSpec;
 }
 
 function fetchSpecs(api: Api, stack: string, number: number): Promise<StackRevisionSpecs> {

@@ -68,8 +68,35 @@ export async function followRevision(
       requested.map(({ Name }) => Name),
     ),
   );
-  if (revision?.State === "deploying" && options.quiet !== true) terminal.print(describeContinuation(stack, revision));
-  const held = revision?.State === "paused" ? revision.Services.filter(({ State }) => State === "held") : [];
+  if (revision !== undefined) printNextSteps(context, subject, revision);
+  return exitCode;
+}
+
+/** Reports a revision that a promotion has resumed, until it has a result. Returns the exit code. */
+export async function followResumedRevision(context: ClientContext, subject: Subject, number: number): Promise<number> {
+  const { terminal } = context;
+  const { stack, options } = subject;
+  if (options.quiet !== true) terminal.printLine(`Continuing revision ${number} of stack ${stack}`);
+  const watcher = new RevisionWatcher(context, stack, number, options);
+  const limitMs = options.timeout ? getTimeoutMs(options) : undefined;
+  const revision = await watchUntilInterrupted(context, stack, watcher, { limitMs });
+  if (hasFailed(revision)) return reportFailure(context, subject, watcher, revision);
+  printWarnings(terminal, revision.Warnings);
+  printTaskWarnings(context, watcher.views);
+  terminal.print(await formatResult(context, subject, revision));
+  const isTimedOut = revision.State === "deploying";
+  if (isTimedOut) terminal.warn(`not converged after ${getTimeoutMs(options) / 1_000}s\n`);
+  printNextSteps(context, subject, revision);
+  return isTimedOut ? 1 : 0;
+}
+
+function printNextSteps(
+  { terminal }: ClientContext,
+  { stack, options }: Subject,
+  revision: StackRevisionDetails,
+): void {
+  if (revision.State === "deploying" && options.quiet !== true) terminal.print(describeContinuation(stack, revision));
+  const held = revision.State === "paused" ? revision.Services.filter(({ State }) => State === "held") : [];
   if (held.length > 0)
     terminal.print(
       describePromotion(
@@ -77,7 +104,6 @@ export async function followRevision(
         `skein stack rollback ${stack}`,
       ),
     );
-  return exitCode;
 }
 
 function hasFailed({ State }: StackRevisionDetails): boolean {

@@ -1,14 +1,14 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { RouteSummary } from "../../model/api/route-responses.ts";
 import type { StackRevisionDetails, StackServiceStatus } from "../../model/stack/api.ts";
-import { type Api, ignoreNotFound } from "../api/api.ts";
+import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import { isStopped } from "../service/convergence.ts";
 import { escapeLine } from "../text/escape.ts";
 import { compareNatural } from "../text/strings.ts";
 import { alignColumns } from "../text/table.ts";
-import { getStackPath, listRevisions } from "./revisions.ts";
+import { findLastRevision } from "./revisions.ts";
 
 export interface ResultSubject {
   readonly stack: string;
@@ -50,11 +50,6 @@ async function listRoutes(api: Api, services: readonly Service[]): Promise<reado
     .filter(({ Spec }) => Object.keys(Spec.Labels).some((label) => label.startsWith("skein.http.")))
     .map(({ ID }) => ID);
   return service.length === 0 ? [] : api.get("/skein/v1/routes", { filters: encodeFilters([], { service }) });
-}
-
-async function findLastRevision(api: Api, stack: string): Promise<StackRevisionDetails | undefined> {
-  const last = (await ignoreNotFound(listRevisions(api, stack)))?.at(-1);
-  return last && ignoreNotFound(api.get<StackRevisionDetails>(`${getStackPath(stack)}/revisions/${last.Number}`));
 }
 
 function formatRoute({ URLs, Status }: RouteSummary): readonly string[] {

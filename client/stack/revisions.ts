@@ -1,5 +1,5 @@
-import type { StackDeployResponse, StackRevisionSummary } from "../../model/stack/api.ts";
-import type { Api } from "../api/api.ts";
+import type { StackDeployResponse, StackRevisionDetails, StackRevisionSummary } from "../../model/stack/api.ts";
+import { type Api, ignoreNotFound } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 
 export function getStackPath(stack: string): string {
@@ -11,9 +11,22 @@ export function listRevisions(api: Api, stack: string): Promise<readonly StackRe
   return api.get(`${getStackPath(stack)}/revisions`);
 }
 
+export async function findLastRevision(api: Api, stack: string): Promise<StackRevisionDetails | undefined> {
+  const last = (await ignoreNotFound(listRevisions(api, stack)))?.at(-1);
+  return last && ignoreNotFound(api.get<StackRevisionDetails>(`${getStackPath(stack)}/revisions/${last.Number}`));
+}
+
 /** A rollback or an import shows the message of its deploy first, because that message says which version runs. */
 export function describeMessage({ Message, Origin }: StackRevisionSummary): string {
   return Origin?.Message && Message ? `${Origin.Message} (${Message})` : (Origin?.Message ?? Message ?? "");
+}
+
+/** Whether the stack's services have different revisions, or some of them run no revision. */
+export function isPartlyRunning(history: readonly StackRevisionSummary[]): boolean {
+  const running = history.filter(({ Running = [] }) => Running.length > 0);
+  return (
+    running.length > 1 || running.some(({ Running = [], Images = {} }) => Running.length < Object.keys(Images).length)
+  );
 }
 
 /** Requests a new revision, or its dry run. */

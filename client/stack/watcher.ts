@@ -101,10 +101,12 @@ export class RevisionWatcher {
         ? []
         : `Waiting for ${revision.WaitingFor}`.split(/(?<=\.) /);
     const updating = revision.Services.filter(({ State }) => State === "updating");
+    // After a promotion, the revision stays paused until the managers take its next step.
+    const isResuming = revision.State === "paused" && !revision.Services.some(({ State }) => State === "held");
     return {
       minDelayMs: Math.min(maxDelayMs, delayPerServiceMs * updating.length),
       hasPrinted: (await this.failures.printFirst(views)) || hasPrintedSteps,
-      done: revision.State === "deploying" ? undefined : { result: revision },
+      done: revision.State === "deploying" || isResuming ? undefined : { result: revision },
       lines: [...renderProgress(views, { width: width - 1, height: height - 2 }), ...waiting],
       plainLines: waiting,
     };

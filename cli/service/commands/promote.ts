@@ -1,4 +1,6 @@
 import { waitForServices } from "../../../client/service/wait.ts";
+import { followResumedRevision } from "../../../client/stack/follow.ts";
+import { findHeldRevision, findResumedRevision, type HeldRevision } from "../../../client/stack/promotion.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import { command } from "../../command.ts";
 import { boolFlag } from "../../flag.ts";
@@ -23,14 +25,21 @@ export const promote = command({
   arguments: { min: 1 },
   run: async (context, values, names) => {
     const ids: string[] = [];
+    const promoted = new Map<string, HeldRevision | undefined>();
     const exitCode = await forEachName(context, names, async (name) => {
-      const { ID } = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
+      const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
+      const { ID, Spec } = service;
+      if (values.detach !== true) promoted.set(Spec.Name, await findHeldRevision(context.api, service));
       await context.api.post(`/skein/v1/services/${ID}/promote`, {
         query: values.force === true ? { force: "true" } : {},
       });
       ids.push(ID);
       return name;
     });
-    return exitCode !== 0 || values.detach === true ? exitCode : waitForServices(context, ids, values);
+    if (exitCode !== 0 || values.detach === true) return exitCode;
+    const resumed = findResumedRevision(promoted);
+    return resumed === undefined
+      ? waitForServices(context, ids, values)
+      : followResumedRevision(context, { stack: resumed.stack, options: values }, resumed.revision.Number);
   },
 });

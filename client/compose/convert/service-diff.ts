@@ -36,7 +36,11 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
   const after = keepFinishedTasks(before, scaled);
   if (isSameSpec(before, after)) return { effect: "keep", details: [] };
   const effect = requiresRestart(before, after) ? "restart" : "change";
-  const changes = describeChanges(normalizeForDiff(before, after), normalizeForDiff(after, after));
+  const isNewImage = before.TaskTemplate.ContainerSpec.Image !== after.TaskTemplate.ContainerSpec.Image;
+  const [old, updated] = [normalizeForDiff(before, after), normalizeForDiff(after, after)];
+  const changes = isNewImage
+    ? describeChanges(withoutPlatforms(old), withoutPlatforms(updated))
+    : describeChanges(old, updated);
   const details = [
     ...changes.map((detail) =>
       detail === "placement" ? "placement (tasks move off nodes that no longer match)" : detail,
@@ -46,6 +50,12 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
   // If `details` is empty, the change must be in the label that stores the image name from the compose file. Report it
   // as a label change.
   return { effect, details: details.length > 0 ? details : ["labels"], before, after };
+}
+
+/** The platforms belong to the image, so they are no separate change. */
+function withoutPlatforms(spec: ServiceSpec): ServiceSpec {
+  const { Platforms: _, ...Placement } = spec.TaskTemplate.Placement ?? {};
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
 }
 
 /** An autoscaled service keeps its replica count unless the file sets one. */

@@ -80,7 +80,7 @@ function describeState(
 }
 
 /** An entry is undefined if the service no longer stores the spec of a task. */
-function listRunningSpecs(view: View, service: ConfiguredService): readonly (ServiceSpec | undefined)[] {
+export function listRunningSpecs(view: View, service: ConfiguredService): readonly (ServiceSpec | undefined)[] {
   const { spec, previousSpec, previousSpecVersion } = service;
   const tasks = [...view.tasksOfService(service.id)].filter((task) => task.release === undefined && isRunning(task));
   // A service that needs no task has its revision, but a service whose tasks have failed runs nothing.
@@ -93,10 +93,16 @@ function listRunningSpecs(view: View, service: ConfiguredService): readonly (Ser
   });
 }
 
-/** Several revisions can have the same spec. The inspected revision is preferred, and then the newest success. */
+/** Several revisions can have the same spec. As in the history, an unsuccessful revision only gets the specs that it has changed. */
 function createRevisionFinder(view: View, deploy: Deploy): RevisionFinder {
   const newestFirst = listDeploys(view, deploy.stack).toReversed();
-  const ranked = [deploy, ...newestFirst.filter(hasSucceeded), ...newestFirst.filter((other) => !hasSucceeded(other))];
+  const successes = newestFirst.filter(hasSucceeded);
+  const ranked = [
+    ...(hasSucceeded(deploy) ? [] : successes.slice(0, 1)),
+    deploy,
+    ...successes,
+    ...newestFirst.filter((other) => !hasSucceeded(other)),
+  ];
   // A revision that only lists a service among its others has not deployed that service.
   const candidates = Map.groupBy(
     [({ services }: StackPlan) => services, listRecordedServices].flatMap((list) =>

@@ -33,7 +33,9 @@ export function* listOverwrittenChanges({
     const deployed = (versionsByName.get(name) ?? []).map((entry) => getSpec(view, entry));
     const [current, next] = [toRecordedSpec(view, before.spec), toRecordedSpec(outcome, after.spec)];
     const settings = tolerateInvalidSpec(() => listOverwrittenSettings(deployed, current, next), []);
-    return settings.length === 0 ? [] : [`${prefix} (${settings.join(", ")}). To keep the change, add it to the file`];
+    return settings.length === 0
+      ? []
+      : [`${prefix} (${settings.join(", ")}). To keep the change, deploy a file that has it, or repeat it afterwards`];
   });
 }
 

@@ -15,7 +15,7 @@ export function listRevertedSecrets({ after: view, changed }: Transition): reado
     const older = versions.slice(0, versions.indexOf(used)).find(({ spec }) => isSameContent(spec, next.spec));
     if (older === undefined) return [];
     return [
-      `the revision replaces secret ${used.spec.Name} with the older content of ${older.spec.Name}: to keep the rotation, deploy a file that reads the new content, or that sets the secret's "name" to ${used.spec.Name}`,
+      `the revision replaces secret ${used.spec.Name} with the older content of ${older.spec.Name}: to keep the rotation, deploy a file that reads the new content, or that defines the secret as { external: true, name: ${used.spec.Name} }`,
     ];
   });
 }

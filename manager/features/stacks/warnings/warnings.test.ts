@@ -165,6 +165,12 @@ describe("manual change", () => {
     expect(await preview({ web: "image=web:2" })).toEqual([expect.stringContaining("(env FIX, replicas 3 → 1)")]);
   });
 
+  test("gets advice that also works for a rollback, which reads no file", async () => {
+    for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
+    cluster.updateService("web", "replicas=3");
+    expect((await rollBack()).Warnings).toEqual([expect.stringMatching(/replicas 3 → 1.*repeat it afterwards/)]);
+  });
+
   test("is not the spec of a failed deploy", async () => {
     for (const web of ["", "image=web:bad replicas=2"]) await cluster.deploy({ web });
     expect(await preview({ web: "image=web:2" })).toEqual([]);
@@ -242,7 +248,7 @@ describe("history", () => {
     await cluster.deploy({ api: "image=api:missing", web: "after=api image=web:2" });
     expect(await cluster.admin.listRevisions()).toMatchObject([
       { Running: ["shop_web"] },
-      { Changed: ["shop_api"], Running: ["shop_api"] },
+      { Changed: ["shop_api"], Running: [] },
     ]);
   });
 

@@ -1,4 +1,5 @@
 import type { ReactNode } from "react";
+import { isPartlyRunning } from "../../../../../client/stack/revisions.ts";
 import type { StackRevisionState, StackRevisionSummary } from "../../../../../model/stack/api.ts";
 import { formatExceptions, getVersion } from "../../../../../model/stack/kept-services.ts";
 import { getStackPath } from "../../data/navigation.ts";
@@ -31,13 +32,9 @@ export function RevisionBadges({ revision: { State, Running = [] }, history }: R
     <>
       <Badge tone={tones[State]}>{State}</Badge>
       {Running.length > 0 &&
-        (isMixed(history) ? <Badge tone="busy">partly running</Badge> : <Badge tone="good">running</Badge>)}
+        (isPartlyRunning(history) ? <Badge tone="busy">partly running</Badge> : <Badge tone="good">running</Badge>)}
     </>
   );
-}
-
-function isMixed(history: readonly StackRevisionSummary[]): boolean {
-  return history.filter(({ Running = [] }) => Running.length > 0).length > 1;
 }
 
 /** Whether a rollback to the revision is possible, and would restore anything but the version that runs. */
