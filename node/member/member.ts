@@ -27,7 +27,7 @@ import { AddressMonitor } from "./address-monitor.ts";
 import { AttachmentClient } from "./attachment-client.ts";
 import { findEviction } from "./eviction.ts";
 import { RoleReconciler } from "./role-reconciler.ts";
-import { describeUnusableLog, formatRejoinMessage, setRaftLogAside } from "./unusable-log.ts";
+import { describeUnusableLog, formatRejoinMessage, setRaftLogAside, storeIdentityWithLog } from "./unusable-log.ts";
 import type { StartWorker, WorkerHandle } from "./worker-handle.ts";
 
 export interface MemberOptions {
@@ -339,6 +339,11 @@ export class Member {
   }
 
   async #stepDown(address: string, raftId: number): Promise<void> {
+    const { raft: before } = this.identity;
+    if (before?.id === raftId && before.replacedBy === undefined)
+      await storeIdentityWithLog(this.#options.stateDir).catch((error: unknown) =>
+        this.#options.log.warn("failed to keep the keys of the replaced Raft log", { reason: getErrorMessage(error) }),
+      );
     await this.#identity.update((identity) => {
       const { raft } = identity;
       // A role change may have replaced the Raft member in the meantime.
@@ -423,6 +428,7 @@ export class Member {
       this.#rejoinMessage = undefined;
       log.warn("rejoining the managers as a new Raft member", { oldLog });
     }
+    await this.#keepReplacedLog();
     await this.#removeRaftLog();
     // Keep the previous key, so that an old log can still be read.
     const keys = raft === undefined ? {} : { olderKeys: withNewRaftKey(raft).olderKeys ?? [] };
@@ -432,14 +438,23 @@ export class Member {
 
   /** The leader issues a worker certificate only after it has removed this node from Raft. */
   async #demote(issued: IssuedIdentity): Promise<void> {
+    const isReplaced = this.identity.raft?.replacedBy !== undefined;
     await this.#stopManager();
+    await this.#keepReplacedLog();
     await this.certificates.install(issued);
     this.#options.memory.clear();
     const { lock, managers } = this.identity;
     if (lock !== undefined) await this.lockWith({ ...lock, unlockKeys: [] }, managers);
     await this.#removeRaftLog();
-    await rm(getStatePaths(this.#options.stateDir).oldRaft, { recursive: true, force: true });
+    if (!isReplaced) await rm(getStatePaths(this.#options.stateDir).oldRaft, { recursive: true, force: true });
     this.#rejoinMessage = undefined;
+  }
+
+  /** The recovery that has replaced this manager may be a mistake, and its state may be much older. */
+  async #keepReplacedLog(): Promise<void> {
+    const { stateDir, log } = this.#options;
+    if (this.identity.raft?.replacedBy === undefined || !(await hasRaftLog(stateDir))) return;
+    log.warn("keeping the Raft log of the replaced cluster", { oldLog: await setRaftLogAside(stateDir) });
   }
 
   async #stopManager(): Promise<void> {

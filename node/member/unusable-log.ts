@@ -1,4 +1,5 @@
-import { rename, rm } from "node:fs/promises";
+import { copyFile, rename, rm } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { syncDirectory } from "../../base/io/durable-directory.ts";
 import { DamagedError, LogOutdatedError } from "../../raft/io/errors.ts";
 import { getStatePaths } from "../state/identity.ts";
@@ -31,4 +32,10 @@ export async function setRaftLogAside(stateDir: string): Promise<string> {
   await rename(raft, oldRaft);
   await syncDirectory(stateDir);
   return oldRaft;
+}
+
+/** The log is unreadable without the keys in the identity file, and a role change discards those keys. */
+export async function storeIdentityWithLog(stateDir: string): Promise<void> {
+  const { identity, raft } = getStatePaths(stateDir);
+  await copyFile(identity, join(raft, basename(identity)));
 }

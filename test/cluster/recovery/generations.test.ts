@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
@@ -61,6 +61,15 @@ test("replaces the original manager only after `swarm resume`, even if the drill
   await until("the manager to become a worker", async () => first.node.state().role === "worker");
   await untilStopped(first);
   await untilReady(restored, first);
+
+  await restored.stop();
+  await first.stop();
+  const { identity, raft, oldRaft } = getStatePaths(first.stateDir);
+  renameSync(join(oldRaft, "identity.json"), identity);
+  rmSync(raft, { recursive: true, force: true });
+  renameSync(oldRaft, raft);
+  const original = await cluster.start("m1");
+  await until("the replaced state", async () => (await run(original, "service ls")).stdout.includes("during-drill"));
 });
 
 test("makes a replaced manager leave if the recovered cluster has removed it", async () => {
