@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { precondition } from "../../base/error.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
@@ -109,6 +110,17 @@ test("continues after an interruption, and prints a command that undoes the depl
   expect(getImages()).toBe("api:1,web:1");
 });
 
+test("says that the deploy continues when a poll fails", async () => {
+  await deploy(1);
+  const { outcome } = await startStuckDeploy(2);
+  const broken = vi.spyOn(cluster.world.state, "stackPlan").mockImplementation(() => {
+    throw precondition("unreadable");
+  });
+  const { exitCode, stderr } = await outcome;
+  broken.mockRestore();
+  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/continues in the background.*unreadable/s)]);
+});
+
 test("exits with code 1 when a newer deploy supersedes it", async () => {
   await deploy(1);
   const { outcome } = await startStuckDeploy(2);
@@ -167,6 +179,20 @@ describe("service promote", () => {
     const { exitCode, stdout } = await run("service promote shop_web");
     const rows = ["api", "web", "worker"].map((key) => `shop_${key}|1/1|2|running`);
     expect([exitCode, readTable(stdout)]).toEqual([0, rows]);
+  });
+
+  test("names a replica count from the pause that the revision overwrites", async () => {
+    await run("service scale -d shop_worker=2");
+    const stderr = expect.stringMatching(/^warning: .*shop_worker \(replicas 2 → 1\).*scale shop_worker=2\n$/);
+    expect(await run("service promote shop_web")).toMatchObject({ exitCode: 0, stderr });
+  });
+
+  test("exits with code 1 if the revision has failed during the pause", async () => {
+    await run("service update -d --env-add HOT=1 shop_worker");
+    const stderr = expect.stringMatching(
+      /updates only service shop_web.*revision 2 of stack shop failed.*--to 1 shop/s,
+    );
+    expect(await run("service promote shop_web")).toMatchObject({ exitCode: 1, stderr });
   });
 
   test("names the dependent service that fails afterwards", async () => {

@@ -76,7 +76,6 @@ export async function followRevision(
 export async function followResumedRevision(context: ClientContext, subject: Subject, number: number): Promise<number> {
   const { terminal } = context;
   const { stack, options } = subject;
-  if (options.quiet !== true) terminal.printLine(`Continuing revision ${number} of stack ${stack}`);
   const watcher = new RevisionWatcher(context, stack, number, options);
   const limitMs = options.timeout ? getTimeoutMs(options) : undefined;
   const revision = await watchUntilInterrupted(context, stack, watcher, { limitMs });
@@ -144,6 +143,7 @@ async function watchUntilInterrupted(
       terminal.warn(
         `If your access was only renewed, the revision continues. To check its result, run: skein stack history ${stack}\n`,
       );
+    else if (error instanceof ApiError && !signal.aborted) terminal.warn(describeContinuation(stack, watcher.revision));
     if (!signal.aborted) throw error;
     terminal.warn(`\nInterrupted. ${describeContinuation(stack, watcher.revision)}`);
     if (undoCommand !== undefined) terminal.warn(`To undo it, run: ${undoCommand}\n`);

@@ -9,11 +9,11 @@ export interface HeldRevision {
   readonly revision: StackRevisionDetails;
 }
 
-/** Returns the unfinished stack revision that waits for the promotion of this service. */
+/** Returns the stack revision that has started this service's canary tasks. That revision may have failed since. */
 export async function findHeldRevision(api: Api, { Spec }: Service): Promise<HeldRevision | undefined> {
   const stack = Spec.Labels[namespaceLabel];
   const revision = stack === undefined ? undefined : await findLastRevision(api, stack);
-  if (stack === undefined || revision === undefined || revision.FinishedAt !== undefined) return undefined;
+  if (stack === undefined || revision === undefined) return undefined;
   return listHeldNames(revision).includes(Spec.Name) ? { stack, revision } : undefined;
 }
 

@@ -1,6 +1,7 @@
 import { waitForServices } from "../../../client/service/wait.ts";
 import { followResumedRevision } from "../../../client/stack/follow.ts";
 import { findHeldRevision, findResumedRevision, type HeldRevision } from "../../../client/stack/promotion.ts";
+import { printWarnings } from "../../../client/stack/warnings.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import { command } from "../../command.ts";
 import { boolFlag } from "../../flag.ts";
@@ -29,7 +30,12 @@ export const promote = command({
     const exitCode = await forEachName(context, names, async (name) => {
       const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
       const { ID, Spec } = service;
-      if (values.detach !== true) promoted.set(Spec.Name, await findHeldRevision(context.api, service));
+      const held = await findHeldRevision(context.api, service);
+      promoted.set(Spec.Name, held);
+      if (held?.revision.FinishedAt !== undefined)
+        printWarnings(context.terminal, [
+          `revision ${held.revision.Number} of stack ${held.stack} has ended without success, so the promotion updates only service ${Spec.Name}`,
+        ]);
       await context.api.post(`/skein/v1/services/${ID}/promote`, {
         query: values.force === true ? { force: "true" } : {},
       });
@@ -38,8 +44,12 @@ export const promote = command({
     });
     if (exitCode !== 0 || values.detach === true) return exitCode;
     const resumed = findResumedRevision(promoted);
-    return resumed === undefined
-      ? waitForServices(context, ids, values)
-      : followResumedRevision(context, { stack: resumed.stack, options: values }, resumed.revision.Number);
+    if (resumed === undefined) return waitForServices(context, ids, values);
+    const { stack, revision } = resumed;
+    // A revision that has ended no longer waits for the services. Its report follows in any case, with exit code 1.
+    if (revision.FinishedAt !== undefined) await waitForServices(context, ids, values);
+    else if (values.quiet !== true)
+      context.terminal.printLine(`Continuing revision ${revision.Number} of stack ${stack}`);
+    return followResumedRevision(context, { stack, options: values }, revision.Number);
   },
 });

@@ -20,7 +20,14 @@ export function listRunningServices(view: View, deploys: readonly Deploy[]): Rea
     const spec = isHeld(service) ? service.previousSpec : service.spec;
     const match = spec && candidates.find(({ entry }) => isOnSpec(view, spec, getSpec(view, entry)));
     if (match && !hasSucceeded(match.deploy) && listRunningSpecs(view, service).length === 0) return [];
-    return match ?? candidates.filter(({ deploy }) => hasSucceeded(deploy));
+    // A manual change leaves a service on its revision, unless the service runs other code.
+    const image = spec?.TaskTemplate.ContainerSpec.Image;
+    return (
+      match ??
+      candidates.filter(
+        ({ deploy, entry }) => hasSucceeded(deploy) && getSpec(view, entry).TaskTemplate.ContainerSpec.Image === image,
+      )
+    );
   });
   const byNumber = Map.groupBy(running, ({ deploy }) => deploy.revision.number);
   return new Map([...byNumber].map(([number, group]) => [number, group.map(({ entry }) => entry.name)]));

@@ -9,6 +9,7 @@ import { evaluateHealth, type Health } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { decide, type Ending, hasJobFailed, listSuccessesWithFailedSpec } from "../decide.ts";
 import { type Deploy, findStackService, getDeploy } from "../history.ts";
+import { listOverwrittenCount } from "../warnings/manual-changes.ts";
 import { countBytes } from "./admit.ts";
 import { rollBackAutomatically } from "./automatic-rollback.ts";
 import { hasFreedPorts } from "./freed-ports.ts";
@@ -87,6 +88,7 @@ function* takeSteps(draft: Draft, deploy: Deploy, context: Context): Pausable<bo
       );
       return false;
     }
+    if (step.kind === "write") recordOverwrittenCount(draft, nested, deploy, step.name);
     mergeDraft(draft, nested);
     count += 1;
     bytes += countBytes(nested.changes());
@@ -94,6 +96,15 @@ function* takeSteps(draft: Draft, deploy: Deploy, context: Context): Pausable<bo
   }
   moveBy(Math.max(1, count));
   return true;
+}
+
+/** Adds a warning to `nested`, which holds the step. The check of the request has covered earlier changes. */
+function recordOverwrittenCount(draft: Draft, nested: Draft, { stack, revision }: Deploy, name: string): void {
+  const { plan } = getDeploy(draft, stack, revision);
+  const updatedAt = findStackService(draft, stack, name)?.meta.updatedAt ?? 0;
+  const warnings = updatedAt > revision.createdAt ? listOverwrittenCount(draft, nested, stack, name) : [];
+  if (warnings.length > 0)
+    nested.put("stackPlan", { ...plan, laterWarnings: [...(plan.laterWarnings ?? []), ...warnings] });
 }
 
 /** Names are not compared, because a new grant under the name of a revoked grant must not continue its deploy. */
@@ -114,7 +125,9 @@ export function* endRevision(
   { state, error, failure }: Ending,
   context: Context,
 ): Pausable<void> {
-  const { stack, plan } = deploy;
+  const { stack } = deploy;
+  // A step may have added warnings since the caller has read the plan.
+  const { plan } = getDeploy(draft, stack, deploy.revision);
   const actor = getActor(deploy, context);
   const revision = {
     ...deploy.revision,
@@ -140,6 +153,7 @@ export function* endRevision(
   const unused = listUnusedObjects(draft, stack, state === "succeeded" ? plan.pruneExcept : undefined);
   const { removed, warnings } = yield* removeObjects(draft, unused, actor);
   const laterWarnings = [
+    ...(plan.laterWarnings ?? []),
     ...warnings,
     ...(state === "succeeded" ? listToleratedProblems(draft, deploy) : []),
     ...rollbackWarnings,

@@ -1,10 +1,11 @@
 import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
+import { isReservation } from "../../../../model/http/reservation.ts";
 import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
 import { followLabel } from "../../../../model/labels/features/follow.ts";
 import { recordedLabels } from "../../../../model/labels/stack.ts";
-import { stoppedLabel } from "../../../../model/labels/stopped.ts";
+import { isStopped, stoppedLabel } from "../../../../model/labels/stopped.ts";
 import { toCanonicalFields } from "../../../../model/service/canonical-spec.ts";
 import { imageLabel } from "../../../../model/service/compose-origin.ts";
 import { getMode, isJob } from "../../../../model/service/service.ts";
@@ -12,7 +13,15 @@ import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { findChangedFields } from "../../../../model/service/spec-change.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
 import { listRecentVersions } from "../baseline.ts";
-import { findLastSuccess, findOrigin, getSpec, hasSucceeded, listDeploys, listRecordedServices } from "../history.ts";
+import {
+  findLastSuccess,
+  findOrigin,
+  findStackService,
+  getSpec,
+  hasSucceeded,
+  listDeploys,
+  listRecordedServices,
+} from "../history.ts";
 import { toRecordedSpec } from "../recorded-spec.ts";
 import type { Transition } from "./transition.ts";
 
@@ -37,6 +46,20 @@ export function* listOverwrittenChanges({
       ? []
       : [`${prefix} (${settings.join(", ")}). To keep the change, deploy a file that has it, or repeat it afterwards`];
   });
+}
+
+/** Names a replica count that a step overwrites. A user may have set it after the check, as during a canary stage. */
+export function listOverwrittenCount(before: View, after: View, stack: string, name: string): readonly string[] {
+  const [old, updated] = [before, after].map((view) => findStackService(view, stack, name)?.spec);
+  const getCount = (spec: ServiceSpec | undefined): number | undefined => spec?.Mode.Replicated?.Replicas;
+  const [from, to] = [getCount(old), getCount(updated)];
+  if (old === undefined || to === undefined || from === to || isReservation(old) || isStopped(old)) return [];
+  if (tolerateInvalidSpec(() => parseAutoscale(old) !== undefined, true)) return [];
+  const deployed = listDeployedVersions(before, stack).get(name) ?? [];
+  if (deployed.some((entry) => getCount(getSpec(before, entry)) === from)) return [];
+  return [
+    `the revision has undone a manual change: service ${name} (replicas ${from} → ${to}). To restore the count, run: skein service scale ${name}=${from}`,
+  ];
 }
 
 /**

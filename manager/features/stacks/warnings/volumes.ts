@@ -37,6 +37,8 @@ export function listAbandonedData({ services, changed }: Transition): readonly A
       if (next !== undefined && isDataMount(next) && getLocation(next) !== location)
         return [describeSwitch(old, { name, mount: next })];
       const isDatabase = before !== undefined && isDatabaseDirectory(before.spec, old);
+      const moved = findMovedMount(old, listMounts(after));
+      if (moved !== undefined && (old.Type !== "bind" || isDatabase)) return [describeMove(name, old, moved)];
       // A backup job that also mounts a database's volume does not take the place of the database.
       const isStillUsed = kept.has(location) || (isDatabase ? addedLocations : written).has(location);
       // A writable bind mount is often only configuration, whose `:ro` is missing.
@@ -57,6 +59,20 @@ function describeSwitch(old: Mount, { name, mount }: Use): AbandonedData {
   const warning =
     `service ${name} no longer mounts ${from}, and starts on the empty or older data of ${to} at ${mount.Target}. ` +
     `The current data stays in ${from}, and is not copied: to keep using that data, mount ${from} again${fix}`;
+  return { warning, isSwitch: true };
+}
+
+/** Returns the mount that has the same data, if the previous path no longer has it. */
+function findMovedMount(old: Mount, mounts: readonly Mount[]): Mount | undefined {
+  const getPath = ({ Target }: Mount): string => Target.replace(/\/+$/, "");
+  const same = mounts.filter((mount) => getLocation(mount) === getLocation(old));
+  return same.some((mount) => getPath(mount) === getPath(old)) ? undefined : same[0];
+}
+
+function describeMove(name: string, old: Mount, { Target }: Mount): AbandonedData {
+  const warning =
+    `service ${name} mounts ${getLocation(old)} at ${Target} instead of ${old.Target}. ` +
+    `If the service still uses ${old.Target}, it does not find its data, and its new writes may be lost: check the path`;
   return { warning, isSwitch: true };
 }
 

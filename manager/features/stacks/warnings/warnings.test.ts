@@ -86,6 +86,13 @@ describe("data", () => {
   test.each<[string, StackFile, StackFile, RegExp, boolean]>([
     ["another volume", { db: pg("old") }, { db: pg("new") }, /mounts old, and starts on .* of new/, true],
     ["another volume at another path", { db: pg("old") }, { db: "volume=new:/pg" }, /old.* new at \/pg/, true],
+    [
+      "a volume at another path",
+      { db: "volume=old:/data" },
+      { db: "volume=old:/other" },
+      /mounts old at \/other instead of \/data/,
+      true,
+    ],
     ["another host directory", { db: pg("/old") }, { db: pg("/new") }, /mounts \/old.* of \/new/, true],
     ["a renamed service and volume", { db: pg("old") }, { pg: pg("new") }, /shop_pg .*old.* of new/, true],
     ["an unmounted volume", { db: pg("old") }, { db: "" }, /shop_db no longer mounts old/, true],
@@ -241,6 +248,13 @@ describe("history", () => {
     await deployTag("bad", true);
     const Origin = { Message: "v1" };
     expect(await cluster.admin.listRevisions()).toMatchObject([{}, { Changed: ["shop_api"], Origin }, {}, { Origin }]);
+  });
+
+  test("does not mark a service as running its revision after a manual change of its image", async () => {
+    await deployTag(1);
+    cluster.updateService("web", "image=web:other");
+    await cluster.wait(10);
+    expect(await cluster.admin.listRevisions()).toMatchObject([{ Running: ["shop_api"] }]);
   });
 
   test("shows which services a failed deploy has reached", async () => {
