@@ -12,6 +12,7 @@ import { done } from "../../control/check.ts";
 import type { AuditRule, CommandTable } from "../../control/commands/definition.ts";
 import { deployPreview, type OpenRequest, type PreviewContent, putPreview, reservePreview } from "./open.ts";
 import {
+  dropDeletedVolume,
   expirePreview,
   forgetPreview,
   removeObjects,
@@ -29,6 +30,8 @@ type PreviewCommand =
   | { readonly kind: "removePreview"; readonly id: string }
   | { readonly kind: "expirePreview"; readonly id: string }
   | { readonly kind: "cleanUpPreview"; readonly id: string }
+  /** Sent when a node has confirmed that it no longer has the volume. */
+  | { readonly kind: "dropPreviewVolume"; readonly id: string; readonly volumeId: string }
   | { readonly kind: "forgetPreview"; readonly id: string };
 
 declare module "../../../model/cluster/command.ts" {
@@ -100,6 +103,11 @@ export const commands: CommandTable<PreviewCommand> = {
     audit: "none",
     isCompound: true,
     apply: (draft, { id }, context) => removeObjects(draft, id, context),
+  },
+  dropPreviewVolume: {
+    access: "admin",
+    audit: "none",
+    apply: (draft, { id, volumeId }) => dropDeletedVolume(draft, id, volumeId),
   },
   forgetPreview: {
     access: "admin",

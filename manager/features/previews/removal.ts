@@ -9,8 +9,9 @@ import { done } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
+import { applyCopyEvent } from "../../volume/transitions.ts";
 import { putPreview } from "./open.ts";
-import { getExpiryTime, hasRemains } from "./remains.ts";
+import { getExpiryTime, hasRemains, listOwnVolumes } from "./remains.ts";
 
 /*
  * A removal first removes the services. Each later command deletes whatever has become unused, and the controller
@@ -78,6 +79,14 @@ export function listRemovals(view: IndexedView, stack: string): readonly Command
         ),
     ),
   ];
+}
+
+/** A node reports only changes, so it never reports the absence of a volume that a task was about to create. */
+export function dropDeletedVolume(draft: Draft, stack: string, volumeId: string): CommandResult {
+  if (draft.stack(stack)?.preview?.removal === undefined) return done;
+  const copy = listOwnVolumes(draft, stack).find(({ id }) => id === volumeId);
+  if (copy !== undefined) applyCopyEvent(draft, copy, { kind: "drop" });
+  return done;
 }
 
 /** An object that a service outside the preview uses is left to that service. */

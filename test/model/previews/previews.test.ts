@@ -38,3 +38,8 @@ test("deletes the volumes on nodes that return after the expiry", async () => {
   expect(await findPreviewViolation(lines, { reached })).toBeUndefined();
   expect(reached).toContain("volume on a down node");
 });
+
+test("finishes the removal of a preview whose task never created its volume", async () => {
+  const lines = ["preview admin deploy a-b 5 5000", "preview admin deploy c 7 3600000", "kill w2"];
+  expect(await findPreviewViolation(lines, {})).toBeUndefined();
+});

@@ -45,7 +45,7 @@ export function createPreviewController(port: LeaderPort): Controller {
         else if (listRemovals(view, id).length > 0 || hasImages(view, id))
           jobs.push(createCommandJob(port, "cleanUpPreview", id));
         for (const copy of listOwnVolumes(view, id))
-          if (isDeletable(view, copy)) jobs.push(createVolumeJob(port, copy));
+          if (isDeletable(view, copy)) jobs.push(createVolumeJob(port, id, copy));
       }
       emptySince = stillEmpty;
       return { jobs, wakeAt };
@@ -77,8 +77,7 @@ function isDeletable(view: IndexedView, copy: Volume): boolean {
   return isIdle && getAvailability(view, copy) === "available";
 }
 
-/** The node's next report drops the volume's record. */
-function createVolumeJob(port: LeaderPort, copy: Volume): Job {
+function createVolumeJob(port: LeaderPort, stack: string, copy: Volume): Job {
   const { id, name, nodeId, directoryId, decidedAt = 0, mark } = copy;
   const request = {
     name,
@@ -99,6 +98,7 @@ function createVolumeJob(port: LeaderPort, copy: Volume): Job {
           volumeRemovalQuery.send(client, request, within),
         );
         if (obstacle !== undefined) throw createRemovalError(copy, sanitizeText(obstacle));
+        await port.submit({ kind: "dropPreviewVolume", id: stack, volumeId: id }, signal);
       }
       await port.clock.sleep(recheckMs, signal);
     },
