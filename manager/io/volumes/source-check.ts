@@ -1,21 +1,15 @@
 import type { NodeId } from "../../../base/id.ts";
-import { wait } from "../../../base/io/wait.ts";
-import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { lastWriteQuery, refreshCountsQuery } from "../../../model/parse/node-queries.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import { applyDecision, listCountsBehind, type RefreshCount } from "../../../model/volume/refresh-count.ts";
-import type { ManagerBackend } from "../../api/backend.ts";
-import { canFallBehind, listRequiredCounts } from "../../operations/restored-copies.ts";
+import { listRequiredCounts } from "../../operations/restored-copies.ts";
 import { type LeaderPort, runWithTimeout } from "../controller/controller.ts";
 import { runQuery } from "../controller/node-operations.ts";
 
 const timeoutMs = 30_000;
 const lastWriteTimeoutMs = 3_000;
-/** Longer than the interval of the leader's own checks. */
-const requestWaitMs = 10_000;
-const pollMs = 50;
 
 interface SourceCheck {
   /** Empty if the node's version stores no counts. */
@@ -51,28 +45,7 @@ export async function checkSource(port: LeaderPort, source: Source, signal: Abor
   return { counts, problem: `volume ${behind.map(({ name }) => name).join(", ")} is older than its standby copy` };
 }
 
-/**
- * A restored node is ready shortly before `checkSource` has run. An API request waits here for that result, so that it
- * does not describe outdated data as available. Never rejects, because a node that hangs must not block a failover.
- */
-export async function waitForSourceCheck(manager: ManagerBackend, source: Source, signal: AbortSignal): Promise<void> {
-  const { from, volumes } = source;
-  const client = manager.queryClientOf(from);
-  if (!refreshCountsQuery.isSupportedBy(client) || listRequiredCounts(manager.view(), from, volumes).length === 0)
-    return;
-  const isUnrecorded = ({ name }: RefreshCount): boolean => {
-    const copy = manager.view().volume(volumeId(from, name));
-    return copy !== undefined && canFallBehind(manager.view(), copy);
-  };
-  await withTimeout(requestWaitMs, signal, async (within) => {
-    const { behind } = await compareCounts(manager.view(), source, () =>
-      refreshCountsQuery.send(client, volumes, within),
-    );
-    while (behind.some(isUnrecorded)) await wait(pollMs, within);
-  }).catch(() => undefined);
-}
-
-async function compareCounts(
+export async function compareCounts(
   view: View,
   { from, volumes }: Source,
   queryNode: () => Promise<readonly RefreshCount[] | undefined>,

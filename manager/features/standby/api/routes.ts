@@ -13,12 +13,12 @@ import { findService, listVisibleServices } from "../../../api/rows.ts";
 import { requireMovableVolumes } from "../../../authz/rbac/own-data.ts";
 import { requireRole } from "../../../authz/rbac/routes.ts";
 import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
-import { waitForSourceCheck } from "../../../io/volumes/source-check.ts";
 import { findPlacementProblem } from "../../../plan/explain.ts";
 import { createFailoverError, getNodeName, isSourceLost, requireFailoverCopy } from "../replica.ts";
 import { formatRestoreNote } from "../status.ts";
 import { describeSelectedCopy, describeStandbys } from "./convert.ts";
 import { handleCopyList } from "./copy-list.ts";
+import { waitForSourceCheck } from "./source-wait.ts";
 
 export function standbyRoutes(): readonly ClusterRoute[] {
   return [
