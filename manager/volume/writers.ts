@@ -6,6 +6,7 @@ import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { getNodeVolumeSources, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
+import { getMajority, isMember, keepsMajority } from "../../model/service/members.ts";
 import { getRepository } from "../../model/service/registry-auth.ts";
 import { isJob, type Service } from "../../model/service/service.ts";
 import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
@@ -166,7 +167,23 @@ export function getWriterWarnings(view: View, spec: ServiceSpec, service: Servic
   const known = new Set(before && describe(before));
   return [...new Set(describe(spec))]
     .filter((warning) => !known.has(warning))
-    .concat(describeAddedReplicas(view, spec, before));
+    .concat(describeAddedReplicas(view, spec, before), describeRemovedMembers(spec, before));
+}
+
+/** The remaining members still count the removed ones, until the application is told otherwise. */
+function describeRemovedMembers(spec: ServiceSpec, before: ServiceSpec | undefined): readonly string[] {
+  const [from, to] = [before, spec].map((each) => each?.Mode.Replicated?.Replicas ?? 0);
+  if (
+    before === undefined ||
+    !keepsMajority(before) ||
+    !isMember(spec.TaskTemplate) ||
+    !to ||
+    to >= getMajority(before)
+  )
+    return [];
+  return [
+    `service ${spec.Name} keeps only ${to} of its ${from} members, which is no majority, so it may stop accepting writes: remove the other members in the application first`,
+  ];
 }
 
 /** Returns the warnings for the start of a stopped service, whose database another service may have taken over. */

@@ -11,6 +11,7 @@ import { findServiceProblems } from "../../api/overview/problem.ts";
 import { evaluateHealth } from "../../plan/rollout/health.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { getWriterWarnings } from "../../volume/writers.ts";
 import { targetSettings } from "../backups/control/test/simulation.ts";
 import { getOldNodeWarnings } from "./compat/old-nodes.ts";
 import { explainChecks } from "./problems.ts";
@@ -159,4 +160,13 @@ test("explains a failing check before its alert is due", () => {
     expect.stringMatching(/^A task of db is not ready: .*HTTP 503$/),
     expect.stringMatching(/^db has no primary: /),
   ]);
+});
+
+test("warns when a set is scaled below its majority", () => {
+  const toSpec = (replicas: number) =>
+    serviceSpec("pg", [`replicas=${replicas}`, "hostname=pg-{{.Task.Slot}}", "volume=pg-{{.Task.Slot}}:/data"]);
+  script.world.mustRun({ kind: "createService", spec: toSpec(3) });
+  const { state } = script.world;
+  const warnings = [0, 1, 2].map((replicas) => getWriterWarnings(state, toSpec(replicas), state.serviceByName("pg")));
+  expect(warnings).toEqual([[], [expect.stringContaining("keeps only 1 of its 3 members")], []]);
 });

@@ -254,11 +254,15 @@ const stepMessages: Readonly<Record<RunStep, string>> = {
   install: "replacing the data of the volumes",
 };
 
+function describeRestoreStep({ kind, loadsIntoPrimary }: BackupRun): string {
+  if (loadsIntoPrimary === true) return "loading the dump into the primary";
+  return kind === "verify" ? "restoring and checking the backup" : stepMessages.restore;
+}
+
 function toRunSummary(view: View, run: BackupRun): RunSummary {
   const { step, nodeId, waitingFor } = run;
   const isStuck = step === "install" && nodeId !== undefined && isNodeLost(view, nodeId);
-  const stepMessage =
-    run.kind === "verify" && step === "restore" ? "restoring and checking the backup" : step && stepMessages[step];
+  const stepMessage = step === "restore" ? describeRestoreStep(run) : step && stepMessages[step];
   return buildResponse<RunSummary>({
     ID: run.id,
     Kind: run.kind,

@@ -36,6 +36,7 @@ test("restores the dump into a new set, and all its members receive the data", a
   await shop.sh("m1", `STACK=drill SHOP_HOST=drill.test skein stack deploy --timeout 10m ${files}`);
   await shop.waitUntilComplete("drill");
   expect(await countOrders("drill", "in-the-backup")).toBe("0");
+  await expect(shop.sh("m1", "skein backup restore --from shop_db drill_db")).rejects.toThrow("add --yes to confirm");
   await shop.sh("m1", "skein backup restore --yes --from shop_db drill_db");
   for (const host of servers) {
     const sql = "select count(*) from orders where item = 'in-the-backup'";
@@ -61,7 +62,7 @@ test("replaces a server that is lost for good, and loses no order", async () => 
   await shop.sh("m1", `skein node demote ${lost}; skein node rm --force ${lost}`);
   const volumes = await shop.sh("m1", `skein volume ls --node ${lost} --format '{{.Name}}'`);
   expect(volumes).toMatch(/^shop_db-\d$/m);
-  for (const volume of volumes.split("\n")) await shop.sh("m1", `skein volume forget --yes ${volume} --node ${lost}`);
+  await shop.sh("m1", `skein volume forget ${volumes.match(/^shop_.*/gm)?.join(" ")} --node ${lost}`);
   for (const name of ["docker", "skein"]) rmSync(`${lab.host(lost).stateDirectory}/${name}`, { recursive: true });
   await lab.up({ managers: 3, workers: 0, agents: true, images: [] });
   await shop.deploy("2");
