@@ -41,6 +41,8 @@ type NodeEvent =
   /** An empty disk has taken the place of the volume's disk. */
   | { readonly kind: "blank-disk" }
   | { readonly kind: "mark"; readonly mark: VolumeMark }
+  /** `swarm resume` has ended the validity of the mark's signature. */
+  | { readonly kind: "expire-mark" }
   /** The files have gone back to `dataAt`, and a newer copy exists. */
   | {
       readonly kind: "fall-behind";
@@ -88,6 +90,7 @@ const legalStates: Readonly<Record<CopyEvent["kind"], readonly CopyState["kind"]
   record: "any",
   drop: "any",
   report: "any",
+  "expire-mark": "any",
   mark: "any",
   rejoin: "any",
   abandon: "any",
@@ -158,6 +161,8 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
       const { behind, decidedAt, now } = event;
       return { ...omit(copy, ["isChosen"]), supersededAt: now, decidedAt, behind };
     }
+    case "expire-mark":
+      return copy.mark ? { ...copy, mark: { ...omit(copy.mark, ["isProvisional"]), isUnverified: true } } : copy;
     case "mount":
       return { ...copy, content: "mounted" };
     case "run": {

@@ -14,6 +14,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { isLive } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getVolumeStoreBinding } from "../../volume/copies.ts";
+import { applyCopyEvent } from "../../volume/transitions.ts";
 import { done, getCluster, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { observe } from "../observe.ts";
@@ -111,8 +112,7 @@ export function resumeSchedules(draft: Draft, _command: unknown, { now }: Pick<C
   draft.put("cluster", { ...omit(cluster, ["schedulesSuspendedAt", "restoredAt"]), generation });
   // The leader then stores these marks again, with the cluster's permanent key.
   for (const copy of [...draft.volumes()])
-    if (copy.mark?.isProvisional === true)
-      draft.put("volume", { ...copy, mark: { ...omit(copy.mark, ["isProvisional"]), isUnverified: true } });
+    if (copy.mark?.isProvisional === true) applyCopyEvent(draft, copy, { kind: "expire-mark" });
   return done;
 }
 
