@@ -86,7 +86,18 @@ function listDataMounts(service: ConfiguredService | undefined): readonly Mount[
 }
 
 function listMounts(service: ConfiguredService | undefined): readonly Mount[] {
-  return service?.spec.TaskTemplate.ContainerSpec.Mounts ?? [];
+  if (service === undefined) return [];
+  const { Name, TaskTemplate } = service.spec;
+  return (TaskTemplate.ContainerSpec.Mounts ?? []).map((mount) =>
+    mount.Source?.includes("{{") === true ? { ...mount, Source: expandServiceFields(mount.Source, Name) } : mount,
+  );
+}
+
+/** One name template gives each service its own volumes. A new service has another ID in a dry run, so the ID is only described. */
+function expandServiceFields(template: string, name: string): string {
+  return template.replaceAll(/\{\{-?\s*\.Service\.(Name|ID)\s*-?\}\}/g, (_, field) =>
+    field === "Name" ? name : `<ID of ${name}>`,
+  );
 }
 
 function getLocation({ Source = "", VolumeOptions }: Mount): string {

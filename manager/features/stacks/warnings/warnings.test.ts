@@ -93,6 +93,13 @@ describe("data", () => {
       /mounts old at \/other instead of \/data/,
       true,
     ],
+    [
+      "a name template that another service also has",
+      { db: "volume={{.Service.Name}}-{{.Task.Slot}}:/pg", etcd: "volume={{.Service.Name}}-{{.Task.Slot}}:/etcd" },
+      { db: "volume=new:/data", etcd: "volume={{.Service.Name}}-{{.Task.Slot}}:/etcd" },
+      /shop_db no longer mounts shop_db-\{\{.Task.Slot\}\}, and starts on .* of new/,
+      true,
+    ],
     ["another host directory", { db: pg("/old") }, { db: pg("/new") }, /mounts \/old.* of \/new/, true],
     ["a renamed service and volume", { db: pg("old") }, { pg: pg("new") }, /shop_pg .*old.* of new/, true],
     ["an unmounted volume", { db: pg("old") }, { db: "" }, /shop_db no longer mounts old/, true],
