@@ -1,3 +1,4 @@
+import { formatExceptions } from "../../base/kept-services.ts";
 import { CliError } from "../../client/error.ts";
 import { describeMessage, isPartlyRunning, listRevisions } from "../../client/stack/revisions.ts";
 import { listStackServices } from "../../client/stack/services.ts";
@@ -5,7 +6,6 @@ import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { shortenDigests } from "../../client/text/image.ts";
 import { truncate } from "../../client/text/table.ts";
 import type { StackRevisionSummary } from "../../model/stack/api.ts";
-import { formatExceptions } from "../../model/stack/kept-services.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { formatFlag, printList } from "../template/list.ts";

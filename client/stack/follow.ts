@@ -1,5 +1,5 @@
+import { describeKeptServices, formatExceptions, getVersion } from "../../base/kept-services.ts";
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
-import { describeKeptServices, formatExceptions, getVersion } from "../../model/stack/kept-services.ts";
 import { ApiError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { describePromotion, getTimeoutMs, printTaskWarnings, reportKeptImages } from "../service/wait.ts";

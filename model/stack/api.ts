@@ -1,3 +1,4 @@
+import type { KeptService } from "../../base/kept-services.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { ServiceSpec } from "../service/spec.ts";
@@ -141,15 +142,6 @@ export interface StackRevisionSummary {
   readonly Running?: readonly string[];
   /** By service name. */
   readonly Images?: Readonly<Record<string, string>>;
-}
-
-export interface KeptService {
-  readonly Name: string;
-  readonly Reason: "image" | "volume";
-  /** The volumes and host paths that the service writes to. */
-  readonly Data: readonly string[];
-  /** The volumes and host paths that the service has in the rollback's target. */
-  readonly PreviousData: readonly string[];
 }
 
 export interface StackRevisionDetails extends StackRevisionSummary {

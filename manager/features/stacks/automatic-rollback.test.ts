@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { getVersion } from "../../../model/stack/kept-services.ts";
+import { getVersion } from "../../../base/kept-services.ts";
 import type { StackFile } from "./test/client.ts";
 import { StackCluster } from "./test/cluster.ts";
 

@@ -1,7 +1,7 @@
+import type { KeptService } from "../../../base/kept-services.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import type { KeptService } from "../../../model/stack/api.ts";
 import { listDataSources } from "../../../model/stack/spec.ts";
 import { type Deploy, getSpec, listRecordedServices } from "./history.ts";
 

@@ -1,4 +1,5 @@
 import { precondition, SkeinError } from "../../../../base/error.ts";
+import { describeKeptServices, formatExceptions } from "../../../../base/kept-services.ts";
 import { flatMapPausably, mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { getCoveringWildcard } from "../../../../model/http/claims.ts";
 import { describeKeptAccess, keepAccessRestrictions } from "../../../../model/http/kept-access.ts";
@@ -8,7 +9,6 @@ import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { releaseLabels } from "../../../../model/release/release-command.ts";
 import { isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
-import { describeKeptServices, formatExceptions } from "../../../../model/stack/kept-services.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { findReferencedSecretOrConfig } from "../../../store/routes.ts";

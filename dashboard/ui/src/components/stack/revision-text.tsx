@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
+import { formatExceptions, getVersion } from "../../../../../base/kept-services.ts";
 import { isPartlyRunning } from "../../../../../client/stack/revisions.ts";
 import type { StackRevisionState, StackRevisionSummary } from "../../../../../model/stack/api.ts";
-import { formatExceptions, getVersion } from "../../../../../model/stack/kept-services.ts";
 import { getStackPath } from "../../data/navigation.ts";
 import { Badge, type Tone } from "../common.tsx";
 

@@ -1,4 +1,19 @@
-import type { KeptService, StackRevisionSummary } from "./api.ts";
+/* The managers, the CLI and the dashboard describe the services that an automatic rollback has kept in the same words. */
+
+export interface KeptService {
+  readonly Name: string;
+  readonly Reason: "image" | "volume";
+  /** The volumes and host paths that the service writes to. */
+  readonly Data: readonly string[];
+  /** The volumes and host paths that the service has in the rollback's target. */
+  readonly PreviousData: readonly string[];
+}
+
+interface Revision {
+  readonly Number: number;
+  readonly RollbackTo?: number | undefined;
+  readonly Kept?: readonly KeptService[] | undefined;
+}
 
 /** Returns a suffix such as ", except for shop_db" for a rollback that has kept services. */
 export function formatExceptions(kept: readonly KeptService[] = []): string {
@@ -22,6 +37,6 @@ export function describeKeptServices(stack: string, to: number, kept: readonly K
 }
 
 /** Returns a number that revisions with the same version share. A rollback that has kept services is a version of its own. */
-export function getVersion({ Number: number, RollbackTo = number, Kept }: StackRevisionSummary): number {
+export function getVersion({ Number: number, RollbackTo = number, Kept }: Revision): number {
   return Kept === undefined ? RollbackTo : number;
 }
