@@ -6,7 +6,7 @@ import type { Api } from "./api/api.ts";
 
 /** Returns the state of a replica's standby copy, for `skein service explain` and the dashboard. */
 export function describeStandby(status: StandbyStatus): string {
-  const { Source, Target, Copy, IsSourceLost, PausedMs = 0, IntervalSeconds, Error: error } = status;
+  const { Source, Target, Copy, IsSourceLost, PausedMs = 0, IntervalSeconds, Slowdown, Error: error } = status;
   if (Target === undefined) return error ?? "no standby copy is being refreshed";
   const withoutCopy =
     error !== undefined
@@ -20,10 +20,11 @@ export function describeStandby(status: StandbyStatus): string {
           `it cannot be refreshed, because the data on ${Source.Hostname} is ${status.IsVolumeOutdated ? "outdated" : "unavailable"}`,
         ]
       : []),
-    ...(Copy && !IsSourceLost && IntervalSeconds !== undefined
-      ? [`refreshed every ${formatAge(IntervalSeconds * 1_000)}`]
+    ...(Copy && !IsSourceLost && IntervalSeconds !== undefined && Slowdown === undefined
+      ? [`refreshed every ${formatAge(IntervalSeconds * 1_000)}${status.IsLive ? " without a pause" : ""}`]
       : []),
     ...(PausedMs > 0 ? [`the last refresh paused the task for ${(PausedMs / 1_000).toFixed(1)}s`] : []),
+    ...(Slowdown === undefined ? [] : [Slowdown.Message]),
     ...(error === undefined ? [] : [error]),
   ];
   return parts.join("; ");

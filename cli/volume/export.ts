@@ -11,7 +11,7 @@ export const exportVolume = command({
   usage,
   summary: "Export a node's copy of a volume as a tar archive",
   about:
-    "Write the files of a current, old or abandoned copy to standard output, without extended attributes. Stop any service that writes to the copy first. If the command fails, the archive is incomplete.",
+    "Write the files of a current, old, abandoned or standby copy to standard output, without extended attributes. Stop any service that writes to the copy first. If the command fails, the archive is incomplete.",
   examples: [
     ["skein volume export shop_data --node w1 | tar -tvf -", "List the files of the copy on w1"],
     ["skein volume export shop_data --node w1 > data.tar", "Save the copy before you remove it"],

@@ -39,8 +39,10 @@ function findRemovalProblem(view: View, copy: Volume, force: boolean): string | 
   if (isDetached(view, copy)) return `no node of the swarm has this copy: to drop its record, run ${forget}`;
   const original = getRestoredVolume(name) ?? staging?.original;
   const isSpare = (original ?? staging) !== undefined || (copy.content === "empty" && !isChosenCopy(copy));
-  if (attractsTasks(copy) && !(isSpare && createUserLookup(view)(copy).length === 0))
+  if (attractsTasks(copy) && createUserLookup(view)(copy).length > 0)
     return `it is a current copy: if its data is no longer needed, first abandon it with ${forget}`;
+  if (attractsTasks(copy) && !isSpare)
+    return `it is a current copy, which no service mounts, but a later deploy would use: to delete its data, run ${forget}, and then "skein volume rm ${name} --node ${hostname}"`;
   if (getAvailability(view, copy) !== "available") return "the node is not ready: retry when it is back";
   if (findMountingTasks(view, copy).length > 0) return "a task still uses it: retry when that task has stopped";
   if (

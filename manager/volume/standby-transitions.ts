@@ -7,7 +7,7 @@ import { isSame } from "../../model/service/spec-equality.ts";
 import { getStandbyState, type StandbyState } from "../../model/volume/copy-state.ts";
 import type { EmptiedEvent } from "../../model/volume/emptied-volumes.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
-import type { Standby } from "../../model/volume/standby.ts";
+import type { PauseOverrun, Standby } from "../../model/volume/standby.ts";
 
 /* The only module that writes standby rows. See docs/internals/volumes.md for the transitions. */
 
@@ -23,6 +23,8 @@ export interface RefreshResult {
   readonly attemptedAt: Instant;
   readonly pausedMs: number;
   readonly pauseDebtMs?: number;
+  readonly durationsMs?: readonly number[];
+  readonly overrun?: PauseOverrun;
   /** Set if the target now has a newer copy. An error is still possible, such as a failed image pull. */
   readonly capturedAt?: Instant;
   readonly filledVolumes?: readonly string[];
@@ -110,7 +112,7 @@ function getNextRow(standby: Standby, event: StandbyEvent, now: Instant): Standb
     case "reverted":
       return event.hasCopy ? omit(standby, installFields) : getNextRow(standby, { kind: "commit" }, now);
     case "restore":
-      return { ...omit(standby, ["attemptedAt", "pauseDebtMs", "emptyAt"]), restoredAt: now };
+      return { ...omit(standby, ["attemptedAt", "pauseDebtMs", "overrun", "emptyAt"]), restoredAt: now };
     case "report":
       return withReport(standby, event);
     case "removed":
@@ -152,7 +154,7 @@ function withTaskCheck(
 
 function withRefresh(standby: Standby, event: StandbyEvent & { kind: "refreshed" }, now: Instant): Standby {
   const cleared = omit(standby, event.error === undefined ? ["error", "taskError"] : ["error"]);
-  const previous = omit(cleared, event.capturedAt === undefined ? [] : ["isMissing"]);
+  const previous = omit(cleared, event.capturedAt === undefined ? [] : ["isMissing", "overrun"]);
   const { restoredAt = 0, emptyAt = {} } = standby;
   // A restore in the future means that the clock was set back.
   const hasRestoredData = event.capturedAt !== undefined && (event.attemptedAt >= restoredAt || restoredAt > now);

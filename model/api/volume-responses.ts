@@ -123,8 +123,12 @@ export interface StandbyStatus {
   };
   /** How long the last refresh paused the task. */
   readonly PausedMs?: number;
-  /** The time between the last refresh and the next. It exceeds the configured interval after a long pause. */
+  /** The time between the last refresh and the next. It exceeds the configured interval if pauses or refreshes take long. */
   readonly IntervalSeconds?: number;
+  /** Set if the interval is much longer than configured. A failover can lose the writes of `MaxLossSeconds`. */
+  readonly Slowdown?: { readonly MaxLossSeconds: number; readonly Message: string };
+  /** Set if refreshes do not pause the task. */
+  readonly IsLive?: true;
   readonly Error?: string;
   /** The reason why a failover to `Copy` would be rejected now. */
   readonly Obstacle?: string;

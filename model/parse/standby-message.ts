@@ -34,7 +34,12 @@ export function parseStageReport(json: unknown): StageReport {
   const volume = objectSchema<StageReport["volumes"][number]>(inspectedVolumeFields, {
     defaults: { labels: {}, diskBytes: 0, isEmpty: false },
   });
-  const fields = { volumes: list(volume), remappedRoot: text, unchangedSince: captureId };
+  const fields = {
+    volumes: list(volume),
+    remappedRoot: text,
+    unchangedSince: captureId,
+    expectedPauseMs: keepZero(count),
+  };
   const defaults = { volumes: [], remappedRoot: "", unchangedSince: "" };
   return readDocument(objectSchema<StageReport>(fields, { defaults }), json);
 }

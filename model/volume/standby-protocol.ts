@@ -14,6 +14,15 @@ export const standbyOperationChannel = "standby";
 /** The source node opens this channel to the target node, and sends a `StandbyDataRequest`. */
 export const standbyDataChannel = "standby-data";
 
+/** A manager opens this channel to the target node, sends a `StandbyExportRequest`, and receives a tar archive. */
+export const standbyExportChannel = "standby-export";
+
+export interface StandbyExportRequest {
+  readonly id: string;
+  /** Without a name, the archive has a directory for each volume. */
+  readonly name?: string;
+}
+
 export const maxStandbysPerNode = 1_000;
 
 /** A node's description of a complete copy on its disk. */
@@ -32,10 +41,16 @@ export interface StorageReport {
 }
 
 export type StandbyStep =
-  /** Source: updates the snapshot while the task runs. Responds with a `StageReport`. */
-  | { readonly kind: "stage"; readonly serviceId: string }
-  /** Source: completes the snapshot while the task is paused. Responds with a `CaptureReport`. */
-  | { readonly kind: "capture"; readonly serviceId: string; readonly captureId: string; readonly maxPauseMs: number }
+  /** Source: updates the snapshot while the task runs, and measures the pause. Responds with a `StageReport`. */
+  | { readonly kind: "stage"; readonly serviceId: string; readonly maxPauseMs?: number; readonly isLive?: boolean }
+  /** Source: completes the snapshot, and pauses the task for that unless `isLive` is set. Responds with a `CaptureReport`. */
+  | {
+      readonly kind: "capture";
+      readonly serviceId: string;
+      readonly captureId: string;
+      readonly maxPauseMs: number;
+      readonly isLive?: boolean;
+    }
   /** Source: stores the counts, and sends the snapshot. `baseId` is the capture in the spare generation, or empty. */
   | {
       readonly kind: "send";
@@ -73,7 +88,12 @@ export interface StageReport {
   readonly remappedRoot: string;
   /** The ID of the last capture if the volumes have not changed since then. Otherwise empty. */
   readonly unchangedSince: string;
+  /** Absent if the source runs version 0.3, which also ignores `isLive`. */
+  readonly expectedPauseMs?: number;
 }
+
+/** Every version has this text in the error of a capture that has reached `maxPauseMs`. */
+export const expiredPauseText = "needed to pause the task for more than";
 
 export interface CaptureReport {
   readonly pausedMs: number;

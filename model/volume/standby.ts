@@ -51,6 +51,10 @@ export interface Standby {
   readonly pausedMs?: number;
   /** The time of recent pauses that the intervals since then have not made up for. */
   readonly pauseDebtMs?: number;
+  /** How long the last three refreshes took that replaced or confirmed the copy. */
+  readonly durationsMs?: readonly number[];
+  /** Set from a capture that did not fit into `max-pause` until a refresh succeeds. */
+  readonly overrun?: PauseOverrun;
   readonly error?: string;
   /** The reason why the task could not start on the target, such as a missing image. Stays until a refresh succeeds. */
   readonly taskError?: string;
@@ -66,6 +70,15 @@ export interface Standby {
   readonly isInstalling?: true;
   /** Set with `isInstalling` if the copy replaces the replica's current volumes on the same node. */
   readonly isInPlace?: true;
+}
+
+export interface PauseOverrun {
+  /** The limit at that time. */
+  readonly maxPauseMs: number;
+  /** The source's estimate of the pause, or the limit if the estimate was too low. */
+  readonly neededMs: number;
+  /** The number of pauses that have reached the limit. An estimate above the limit prevents the pause. */
+  readonly failedPauses: number;
 }
 
 /** The earliest and the latest creation time of the subdirectories at a path in a volume, on the node's clock. */

@@ -6,14 +6,16 @@ import { requestReadBacks } from "./control/damage.ts";
 import { dropUnfinishedRuns } from "./control/runs.ts";
 import { rejectUnknownTarget } from "./control/targets.ts";
 import { createBackupController } from "./io/backup-controller.ts";
+import { listPauseWarnings } from "./pause-warning.ts";
 
 export const managerFeature: ManagerFeature = {
   commands,
   createControllers: (port) => [createBackupController(port)],
   checkService: (draft, spec, { service }) => {
     rejectUnknownTarget(draft, spec, service);
-    return [];
+    return listPauseWarnings(draft, spec, service?.id);
   },
+  checkUnchangedService: listPauseWarnings,
   onClusterRestore(draft, now) {
     dropUnfinishedRuns(draft, now);
     requestReadBacks(draft);

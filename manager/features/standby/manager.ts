@@ -7,7 +7,7 @@ import { commands } from "./commands.ts";
 import { createStandbyController } from "./io/standby-controller.ts";
 import { rejectRemovalWithCopy } from "./kept-copies.ts";
 import { explainOutage } from "./outage.ts";
-import { listSpecWarnings } from "./spec-warnings.ts";
+import { listCostWarnings, listSpecWarnings } from "./spec-warnings.ts";
 
 /** Only the source of a standby that is being refreshed may send data, and only that standby's volumes to its target. */
 const authorizeData: ChannelAuthorizer = (view, { from, to, body }) => {
@@ -26,4 +26,5 @@ export const managerFeature: ManagerFeature = {
   explainOutage,
   checkNodeRemoval: rejectRemovalWithCopy,
   checkService: (draft, spec, { service }) => listSpecWarnings(draft, spec, service?.id),
+  checkUnchangedService: listCostWarnings,
 };

@@ -12,6 +12,8 @@ import { listUnownedStandbys, unknownOrigin } from "../../../model/volume/standb
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { getDemand } from "../../../scheduler/load.ts";
 import { listWritableSources } from "../../volume/sidecars.ts";
+import { isDatabaseDirectory } from "../../volume/writers.ts";
+import { describeOverrun, findOverrun, findSlowdown } from "./schedule.ts";
 
 /** Returns the obstacles to standby copies that follow from a new spec, so that a deploy can print them. */
 export function listSpecWarnings(view: View, spec: ServiceSpec, id: ServiceId | undefined): readonly string[] {
@@ -28,7 +30,13 @@ export function listSpecWarnings(view: View, spec: ServiceSpec, id: ServiceId | 
   });
   if (id === undefined) warnings.push(describeUnusedCopy(view, spec));
   const policy = getStandbyPolicy(spec);
-  if (policy !== undefined) warnings.push(describeMissingNode(view, spec), describeSlowHealthCheck(spec, policy));
+  if (policy !== undefined)
+    warnings.push(
+      describeMissingNode(view, spec),
+      describeSlowHealthCheck(spec, policy),
+      describeLiveDatabase(spec, policy),
+    );
+  if (id !== undefined) warnings.push(...listCostWarnings(view, spec, id));
   return [...new Set(warnings.filter((warning) => warning !== undefined))];
 }
 
@@ -78,12 +86,36 @@ function describeMissingNode(view: View, spec: ServiceSpec): string | undefined 
   return `${subject} while its replicas use volume ${shared} on every node: add a node, or use one volume per slot, such as data-{{.Task.Slot}}`;
 }
 
+function describeLiveDatabase(spec: ServiceSpec, { mode }: StandbyPolicy): string | undefined {
+  if (mode !== "live") return undefined;
+  const mount = spec.TaskTemplate.ContainerSpec.Mounts?.find(
+    (each) => each.Type === "volume" && isDatabaseDirectory(spec, each),
+  );
+  return (
+    mount &&
+    `service ${spec.Name} has a database in ${mount.Target}, which may not start from a live standby copy: remove skein.standby.mode=live`
+  );
+}
+
+/** Applies the measurements of the earlier refreshes to the new policy. */
+export function listCostWarnings(view: View, spec: ServiceSpec, id: ServiceId): readonly string[] {
+  const policy = getStandbyPolicy(spec);
+  if (policy === undefined) return [];
+  for (const standby of view.standbys()) {
+    if (standby.serviceId !== id || standby.retiredAt !== undefined) continue;
+    const overrun = findOverrun(policy, standby);
+    const cost = overrun === undefined ? findSlowdown(policy, standby)?.description : describeOverrun(overrun);
+    if (cost !== undefined) return [`the standby copy of service ${spec.Name} falls behind: ${cost}`];
+  }
+  return [];
+}
+
 const defaultHealthIntervalMs = 30_000;
 
 /** The source lets one health check finish between two pauses. */
 function describeSlowHealthCheck({ Name, TaskTemplate }: ServiceSpec, policy: StandbyPolicy): string | undefined {
   const check = TaskTemplate.ContainerSpec.Healthcheck;
-  if (check === undefined || check.Test?.[0] === "NONE") return undefined;
+  if (policy.mode === "live" || check === undefined || check.Test?.[0] === "NONE") return undefined;
   const intervalMs = (check.Interval ?? 0) / 1e6 || defaultHealthIntervalMs;
   if (intervalMs <= policy.intervalMs) return undefined;
   return `the standby copy of service ${Name} is refreshed only once per health check (every ${formatWaitTime(intervalMs)}): shorten the health check interval, or raise skein.standby`;

@@ -7,10 +7,11 @@ import { findProblems } from "../../api/overview/problem.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
 import { describeStandbys } from "./api/convert.ts";
 import { planStandbyJobs } from "./io/planner.ts";
-import { findStandbyProblems, getPauseDebtMs, getRefreshDelayMs } from "./status.ts";
+import { getPauseDebtMs, getRefreshDelayMs } from "./schedule.ts";
+import { findStandbyProblems } from "./status.ts";
 import { createCluster } from "./test/cluster.ts";
 
-const policy = { intervalMs: 60_000, maxPauseMs: 5_000, maxAgeMs: 600_000 };
+const policy = { intervalMs: 60_000, maxPauseMs: 5_000, maxAgeMs: 600_000, mode: "pause" } as const;
 
 /** Returns the delay after each refresh. */
 function listDelays(pausesMs: readonly number[]): readonly number[] {

@@ -2,7 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
-import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
+import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getStandbyState, isBehindCopy } from "../../../model/volume/copy-state.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
@@ -11,7 +11,6 @@ import { followsVolumes } from "../../volume/copies.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
 import { explainRestoredReplica } from "../../volume/recovery.ts";
 import { listSlots } from "../../volume/slot-data.ts";
-import type { RefreshResult } from "../../volume/standby-transitions.ts";
 import {
   describeMissingCopy,
   findActiveStandby,
@@ -24,33 +23,10 @@ import {
   listSelectableCopies,
   type Source,
 } from "./replica.ts";
+import { describeOverrun, findOverrun, findSlowdown } from "./schedule.ts";
 import { describeOmittedData } from "./wiped-volumes.ts";
 
-/** Over time, pauses take at most 2% of the time. */
-const intervalPerPause = 50;
-/** This allowance prevents a single long pause from delaying the next refresh. */
-const allowedPauseDebtMs = 3_000;
-export const maxRetryMs = 30_000;
 const startGraceMs = 5_000;
-/** The task starts again after a restore, and a refresh fails if that happens during its capture. */
-const restoreRetry = { delayMs: 2_000, withinMs: 30_000 } as const;
-
-/** Whether the last refresh failed before it had replaced the copy, and not in the checks of the task that follow. */
-export function hasFailedToCopy({ error, capturedAt, attemptedAt = 0 }: Standby): boolean {
-  return error !== undefined && (capturedAt === undefined || capturedAt < attemptedAt);
-}
-
-/** Returns the time from the start of the last refresh to the start of the next. */
-export function getRefreshDelayMs({ intervalMs }: StandbyPolicy, standby: Standby): number {
-  const { pauseDebtMs = 0, attemptedAt = 0, restoredAt } = standby;
-  const followsRestore = restoredAt !== undefined && Math.abs(attemptedAt - restoredAt) < restoreRetry.withinMs;
-  const retryMs = followsRestore ? restoreRetry.delayMs : Math.min(intervalMs, maxRetryMs);
-  const delayMs =
-    !hasFailedToCopy(standby) && getStandbyState(standby) !== "missing" && restoredAt === undefined
-      ? intervalMs
-      : retryMs;
-  return Math.max(delayMs, intervalPerPause * (pauseDebtMs - allowedPauseDebtMs));
-}
 
 /**
  * Returns the time before which the standby's files are left alone. Deleting or copying them directly after a failover
@@ -61,12 +37,6 @@ export function getQuietUntil(view: View, { serviceId, slot }: Standby, now: Ins
   const endedAt = failover?.state === "completed" && failover.slot === slot ? failover.endedAt : undefined;
   // An end in the future means that the clock was set back.
   return endedAt === undefined || endedAt > now ? now : endedAt + startGraceMs;
-}
-
-/** Returns the standby's `pauseDebtMs` after a refresh. */
-export function getPauseDebtMs(previous: Standby, { attemptedAt, pausedMs }: RefreshResult): number {
-  const elapsedMs = Math.max(0, attemptedAt - (previous.attemptedAt ?? attemptedAt));
-  return Math.max(0, (previous.pauseDebtMs ?? 0) - Math.floor(elapsedMs / intervalPerPause)) + pausedMs;
 }
 
 export interface ReplicaState {
@@ -164,18 +134,19 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     }
     if (policy === undefined || active === undefined) return [];
     const staleAt = (copy?.capturedAt ?? active.wantedSince) + policy.maxAgeMs;
-    if (now < staleAt && active.to !== undefined && !isBlocked) return [];
-    const state = now < staleAt ? (isBlocked ? "cannot be used" : "is not being refreshed") : "is too old";
-    const pauseNote =
-      getRefreshDelayMs(policy, active) > policy.intervalMs &&
-      "refreshes are less frequent, because each one pauses the task for long: store Docker's volumes on XFS or btrfs";
+    const [overrun, slowdown] = [findOverrun(policy, active), findSlowdown(policy, active)];
+    const isStalled = active.to === undefined || overrun !== undefined;
+    if (now < staleAt && !isStalled && !isBlocked && slowdown === undefined) return [];
+    const freshState = isStalled ? "is not being refreshed" : "is refreshed less often than requested";
+    const state = now < staleAt ? (isBlocked ? "cannot be used" : freshState) : "is too old";
+    const note = overrun === undefined ? slowdown?.description : describeOverrun(overrun);
     return [
       {
         id: `standby/${id}/${source.slot}`,
         level: "warning",
         about,
         title: copy === undefined ? `${replica} has no standby copy` : `The standby copy of ${replica} ${state}`,
-        cause: error ?? (pauseNote || "a refresh has not finished yet, or is waiting for a node or another operation"),
+        cause: error ?? note ?? "a refresh has not finished yet, or is waiting for a node or another operation",
         since: now < staleAt ? active.meta.createdAt : staleAt,
         command: `skein service explain ${spec.Name}`,
       },

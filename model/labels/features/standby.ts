@@ -8,12 +8,15 @@ import { getNodeVolumeSources, volumeAffinityLabel } from "../volume-affinity.ts
 const standbyLabels = {
   /** The interval between refreshes of the standby copy, or `off`. */
   every: "skein.standby",
+  mode: "skein.standby.mode",
   maxPause: "skein.standby.max-pause",
   maxAge: "skein.standby.max-age",
 } as const;
 
 export interface StandbyPolicy {
   readonly intervalMs: number;
+  /** A `live` refresh never pauses the task, so its files may be from different moments. */
+  readonly mode: "pause" | "live";
   readonly maxPauseMs: number;
   /** An older copy causes an alert. */
   readonly maxAgeMs: number;
@@ -28,6 +31,7 @@ export function getStandbyPolicy({ Labels }: { readonly Labels: Labels }): Stand
   if (intervalMs === undefined) return undefined;
   return {
     intervalMs,
+    mode: Labels[standbyLabels.mode] === "live" ? "live" : "pause",
     maxPauseMs: parseDurationMs(Labels[standbyLabels.maxPause]) ?? pauseLimitsMs.default,
     maxAgeMs: parseDurationMs(Labels[standbyLabels.maxAge]) ?? Math.max(600_000, 3 * intervalMs),
   };
@@ -35,14 +39,18 @@ export function getStandbyPolicy({ Labels }: { readonly Labels: Labels }): Stand
 
 /** Throws INVALID if a standby label is invalid, or if the service's volumes could never be used on another node. */
 function validateStandby({ Labels, Mode, TaskTemplate }: ServiceSpec): void {
-  const { every, maxPause, maxAge } = standbyLabels;
+  const { every, mode, maxPause, maxAge } = standbyLabels;
   if (Labels[every] === "off") return;
   if (Labels[every] === undefined) {
-    const setting = [maxPause, maxAge].find((label) => label in Labels);
+    const setting = [mode, maxPause, maxAge].find((label) => label in Labels);
     if (setting !== undefined) throw invalid(`label ${setting} requires the label ${every}, such as ${every}=1m`);
     return;
   }
   requireDuration(Labels, every, intervalLimitsMs, '"off" or an interval from 10s to 24h, such as 1m');
+  if (mode in Labels && Labels[mode] !== "pause" && Labels[mode] !== "live")
+    throw invalid(`label ${mode}: "${Labels[mode]}" is not "pause" or "live"`);
+  if (Labels[mode] === "live" && maxPause in Labels)
+    throw invalid(`label ${maxPause} applies only to the pause mode: remove it, or remove ${mode}`);
   requireDuration(Labels, maxPause, pauseLimitsMs, "a duration from 1s to 10m, such as 5s");
   const ageLimitsMs = { min: 2 * (parseDurationMs(Labels[every]) ?? 0), max: Number.POSITIVE_INFINITY };
   requireDuration(Labels, maxAge, ageLimitsMs, `a duration of at least twice the interval in ${every}`);

@@ -10,11 +10,13 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
+import { realClock } from "../../../base/io/real.ts";
 import type { BackupJob, VolumesJob } from "../../../model/backup/job.ts";
 import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { until } from "../../io/test/harness.ts";
+import { Repository } from "./restic/repository.ts";
 import { BackupNode } from "./test/node.ts";
 
 let node: BackupNode;
@@ -105,6 +107,30 @@ describe("volumes", () => {
     await until("the pause", () => node.engine.paused.size > 0);
     node.engine.paused.get(node.containerId)?.abort();
     expect((await report).error).toContain("raise skein.backup.max-downtime");
+  });
+
+  /** Each pass takes the next of the times. */
+  function fakePassTimes(...seconds: readonly number[]): void {
+    const { monotonic } = realClock;
+    let extraMs = 0;
+    const times = [...seconds];
+    vi.spyOn(realClock, "monotonic").mockImplementation(() => monotonic.call(realClock) + extraMs);
+    vi.spyOn(Repository.prototype, "backUpVolume").mockImplementation(async () => {
+      extraMs += 1_000 * (times.shift() ?? 0);
+      return { snapshotId: "0123abcd", bytes: 5, addedBytes: 1 };
+    });
+    onTestFinished(() => void vi.restoreAllMocks());
+  }
+
+  test("does not pause the task if the busy files take longer than the limit", async () => {
+    fakePassTimes(600, 100, 99.5);
+    expect((await node.run(paused())).error).toMatch(/pause the task for about 1m4\ds.*was not paused.*dump/);
+    expect(node.engine.calls).not.toContain("pause db");
+  });
+
+  test("pauses the task if only the first pass is slow, or if the pause may just fit", async () => {
+    fakePassTimes(600, 70);
+    expect(await node.run(paused())).toMatchObject({ state: "complete", addedBytes: 3 });
   });
 
   test("fails when a user unpauses the task during the final pass", async () => {
@@ -296,6 +322,17 @@ describe("restic", () => {
     fakeBackup(`${retries}; echo 'Fatal: context canceled' >&2; exit 1`);
     expect((await node.run(live)).error).toBe(`restic backup failed with exit code 1: ${cause}; context canceled`);
   });
+});
+
+test("starts a dump although the engine still lists the task as paused just after a pause", async () => {
+  node.engine.onExec = vi
+    .fn()
+    .mockRejectedValueOnce(new EngineError("conflict", "Container db is paused, unpause the container before exec"))
+    .mockImplementation(async ({ onOutput }) => {
+      await onOutput?.(Buffer.from("rows"));
+      return { exitCode: 0, messages: "" };
+    });
+  expect(await node.run(dump())).toMatchObject({ state: "complete" });
 });
 
 test("starts a dump after another feature's pause, and allows the next pause while the dump runs", async () => {

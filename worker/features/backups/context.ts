@@ -20,6 +20,8 @@ export interface JobContext extends BackupHost {
   readonly signal: AbortSignal;
   inspectDirectory(targetUrl: string): Promise<DirectoryInfo>;
   onProgress(bytes: number, totalBytes: number | undefined): void;
+  /** Sets the text that clients show for the running job. */
+  onMessage(message: string): void;
 }
 
 export type JobResult = Omit<JobReport, "state" | "error">;

@@ -250,6 +250,7 @@ export class BackupRunner {
       leases: this.#leases,
       signal,
       onProgress,
+      onMessage: (message) => Object.assign(progress, { message }),
       inspectDirectory: (url) => this.#inspectDirectory(url),
     };
     // After the leader has stopped waiting for an `install` job, it may assign other jobs for the same volumes.

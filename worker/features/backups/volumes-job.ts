@@ -1,4 +1,5 @@
 import { sum } from "../../../base/collections.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
 import { awaitAll } from "../../../base/io/parallel.ts";
 import { completeTag, type VolumesJob } from "../../../model/backup/job.ts";
 import type { Engine, VolumeUser } from "../../engine/engine.ts";
@@ -23,6 +24,10 @@ const firstPassTag = "first-pass";
  */
 const dirtyPageWindowMs = 60_000;
 const maxParallelVolumes = 4;
+/** The first pass also reads the files that have stopped changing, so only a later pass shows that a pause is too long. */
+const maxLivePasses = 3;
+/** A pass competes with the running task. The margin keeps a backup working whose pause would just fit. */
+const livePassMargin = 1.25;
 
 /** A volume to back up, and the parent snapshot that restic uses to detect unchanged files. */
 interface BackupSource {
@@ -82,12 +87,23 @@ async function copyVolumes(
   // The engine limits the duration of a start. A long health check interval, however, must not prevent backups.
   while ((await waitForHealthChecks(context, findContainers(), signal)) === "starting") signal.throwIfAborted();
   const firstPassSources = liveSources.map((source) => ({ ...source, tags: [...source.tags, firstPassTag] }));
-  const firstPass =
+  const { maxMs = 0 } = job.pause ?? {};
+  const { passes, lastPassMs } =
     findContainers().length === 0
-      ? []
-      : await repository.retryWhileLocked(() => run(firstPassSources, { tolerates: "all", signal }));
+      ? { passes: [], lastPassMs: 0 }
+      : await rehearsePause(maxMs, (previous) =>
+          repository.retryWhileLocked(async () => {
+            const list = firstPassSources.map((source, index) => ({
+              ...source,
+              parent: previous?.[index]?.snapshotId ?? source.parent,
+            }));
+            const passStartedAt = clock.monotonic();
+            const results = await run(list, { tolerates: "all", signal });
+            return { results, ms: clock.monotonic() - passStartedAt };
+          }),
+        );
   const finalPassSources = sources.map((source, index) => {
-    const parent = firstPass[index]?.snapshotId;
+    const parent = passes.at(-1)?.[index]?.snapshotId;
     return parent === undefined ? source : { ...source, parent, liveSince: liveSources[index]?.liveSince };
   });
   const recentFiles = await awaitAll(
@@ -100,8 +116,10 @@ async function copyVolumes(
     const listWriters = async (): Promise<readonly string[]> =>
       job.isExclusive ? await checkVolumeWriters(engine, sources, containers) : [];
     const writers = await listWriters();
+    if (passes.length > 0)
+      context.onMessage(`pausing the task for up to about ${formatWaitTime(Math.min(lastPassMs, maxMs))}`);
     let pausedMs = 0;
-    const results = await leases.whilePaused(containers, { maxMs: job.pause?.maxMs ?? 0, signal }, async (paused) => {
+    const results = await leases.whilePaused(containers, { maxMs, signal }, async (paused) => {
       const pausedAt = clock.monotonic();
       await updateChangeTimes(recentFiles.flat(), paused);
       const pass = await run(finalPassSources, { tolerates: "none", signal: paused });
@@ -110,8 +128,28 @@ async function copyVolumes(
     });
     if ((await listWriters()).some((id) => !writers.includes(id)))
       throw new Error("another container used the volume during the backup");
-    return { ...summarizeBackupResults(results, firstPass), ...(containers.length > 0 && { pausedMs }) };
+    return { ...summarizeBackupResults(results, passes.flat()), ...(containers.length > 0 && { pausedMs }) };
   });
+}
+
+/**
+ * Copies the files while the task runs. A slow pass is repeated, and then reads only the busy files, as the final pass
+ * will. Throws if the final pass could not finish within `maxMs`.
+ */
+async function rehearsePause(
+  maxMs: number,
+  runPass: (previous: readonly BackupResult[] | undefined) => Promise<{ results: readonly BackupResult[]; ms: number }>,
+): Promise<{ readonly passes: readonly (readonly BackupResult[])[]; readonly lastPassMs: number }> {
+  const passes: (readonly BackupResult[])[] = [];
+  for (;;) {
+    const { results, ms } = await runPass(passes.at(-1));
+    passes.push(results);
+    if (ms <= maxMs * (passes.length === 1 ? 0.5 : livePassMargin)) return { passes, lastPassMs: ms };
+    if (passes.length === maxLivePasses)
+      throw new Error(
+        `the backup would pause the task for about ${formatWaitTime(ms)}, which exceeds the limit of ${formatWaitTime(maxMs)}, so the task was not paused: raise skein.backup.max-downtime, or back up a dump with skein.backup.command`,
+      );
+  }
 }
 
 /**

@@ -1,12 +1,10 @@
 import type { Duplex } from "node:stream";
-import { pipeline } from "node:stream/promises";
-import { assertPresent } from "../../../base/assert.ts";
 import { precondition } from "../../../base/error.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { writeArchive } from "../../io/volumes/archive.ts";
 import { requireLocalVolume } from "../../io/volumes/local-directory.ts";
-import { createExitError, spawnInVolume } from "../../io/volumes/process.ts";
 
-/** Serves `skein volume export`. Owners are numeric, because the host's user names mean nothing in a container. */
+/** Serves `skein volume export`. */
 export async function exportVolume(engine: Engine, name: string, stream: Duplex, signal: AbortSignal): Promise<void> {
   const requireUnwritten = async () => {
     const { users, directory } = await requireLocalVolume(engine, name, { needsData: true });
@@ -16,10 +14,6 @@ export async function exportVolume(engine: Engine, name: string, stream: Duplex,
       `failed to export volume ${name}: container ${writer.name} can write to it: stop its service first`,
     );
   };
-  const command = ["tar", "--create", "--numeric-owner", "--file=-", "."];
-  const { child, exit } = spawnInVolume(await requireUnwritten(), command, { access: "ro", signal });
-  await pipeline(assertPresent(child.stdout ?? undefined, "the output of tar"), stream, { end: false, signal });
-  const result = await exit;
-  if (result.code !== 0) throw createExitError("tar", result);
+  await writeArchive(await requireUnwritten(), stream, signal);
   await requireUnwritten(); // A task may have started in the meantime.
 }

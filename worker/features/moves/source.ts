@@ -15,6 +15,7 @@ import { type LocalVolume, requireLocalVolume } from "../../io/volumes/local-dir
 import { readVolumeOrigin } from "../../io/volumes/origin.ts";
 import { describeRemappedRoot, findChanges, sendChanges, settleVolume } from "../../io/volumes/transfer/pass.ts";
 import { requireRsync } from "../../io/volumes/transfer/rsync.ts";
+import { VersionSet } from "../../io/volumes/version-set.ts";
 import { label } from "../../naming.ts";
 
 type Operation<Kind> = MoveOperation & { readonly kind: Kind };
@@ -30,7 +31,7 @@ export class MoveSource {
   readonly #engine: Engine;
   readonly #channels: ChannelOpener;
   /** For each volume, the file versions that the target node is known to have. */
-  readonly #sentVersions = new Map<string, ReadonlySet<string>>();
+  readonly #sentVersions = new Map<string, VersionSet>();
   /** The fingerprint of each volume at the start of its successful final pass. */
   readonly #finalFingerprints = new Map<string, string>();
 
@@ -84,7 +85,7 @@ export class MoveSource {
         this.progress = { ...this.progress, passDoneBytes: previousDoneBytes + done };
       };
       const isComplete = await sendChanges(volume.directory, changes.paths, open, { isFinal, signal, onProgress });
-      this.#sentVersions.set(name, isComplete ? changes.versions : (this.#sentVersions.get(name) ?? new Set()));
+      this.#sentVersions.set(name, isComplete ? changes.versions : (this.#sentVersions.get(name) ?? new VersionSet()));
       if (isFinal) this.#finalFingerprints.set(name, listing.fingerprint);
     }
     if (isIncrementalPass) this.progress = { ...this.progress, deltaMs: Math.ceil(performance.now() - startedAt) };

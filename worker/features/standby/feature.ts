@@ -1,10 +1,12 @@
 import { join } from "node:path";
-import { getErrorMessage } from "../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { refreshCountsQuery, standbyCopyQuery, standbyStorageQuery } from "../../../model/parse/node-queries.ts";
 import {
   type StandbyDataRequest,
+  type StandbyExportRequest,
   type StandbyOperation,
   standbyDataChannel,
+  standbyExportChannel,
   standbyOperationChannel,
 } from "../../../model/volume/standby-protocol.ts";
 import type { FeatureHost, WorkerFeature } from "../../io/feature.ts";
@@ -33,6 +35,15 @@ export function createStandbyFeature(host: FeatureHost): WorkerFeature {
       [standbyOperationChannel]: serveOperations<StandbyOperation>("a standby copy", (operation, signal) =>
         handler.run(operation, signal),
       ),
+      [standbyExportChannel]: async ({ body, isFromManager }, stream, signal) => {
+        if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only a manager may export a standby copy" });
+        // The cast is safe because the manager serialized the same type.
+        await handler.export(
+          body as StandbyExportRequest,
+          stream,
+          AbortSignal.any([signal, createCloseSignal(stream)]),
+        );
+      },
       // The leader has validated `id` and `name`. The other fields are only compared.
       [standbyDataChannel]: ({ body }, stream, signal) =>
         handler.receive(body as StandbyDataRequest, stream, AbortSignal.any([signal, createCloseSignal(stream)])),

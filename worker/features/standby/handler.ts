@@ -1,9 +1,15 @@
 import type { Duplex } from "node:stream";
-import { SkeinError } from "../../../base/error.ts";
+import { precondition, SkeinError } from "../../../base/error.ts";
+import { abortable } from "../../../base/io/abortable.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { getStorageName } from "../../../base/standby-storage.ts";
-import type { StandbyDataRequest, StandbyOperation } from "../../../model/volume/standby-protocol.ts";
+import type {
+  StandbyDataRequest,
+  StandbyExportRequest,
+  StandbyOperation,
+} from "../../../model/volume/standby-protocol.ts";
 import type { FeatureHost, SeedRequest } from "../../io/feature.ts";
+import { writeArchive } from "../../io/volumes/archive.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { StandbySource } from "./source.ts";
 import { StandbyTarget } from "./target.ts";
@@ -16,6 +22,8 @@ interface StandbyState {
   readonly target: StandbyTarget;
   /** Aborts the incoming transfers. */
   transfers: AbortController;
+  /** The running exports of the copy, with their results. */
+  readonly exports: Map<AbortController, Promise<unknown>>;
 }
 
 /** Runs this node's part of refreshes and failovers (see model/volume/standby-protocol.ts). */
@@ -33,6 +41,7 @@ export class StandbyHandler {
   async run(operation: StandbyOperation, signal: AbortSignal): Promise<unknown> {
     // A pull can take long, and must not delay a failover.
     if (operation.kind === "pull") return await this.#host.pullImage(operation.task, signal).then(() => null);
+    if (["install", "revert", "remove"].includes(operation.kind)) this.#abortExports(operation.id);
     return await this.#runExclusively(operation.id, signal, (state) => this.#dispatch(state, operation, signal));
   }
 
@@ -46,7 +55,29 @@ export class StandbyHandler {
       .finally(() => signal.removeEventListener("abort", close));
   }
 
+  /** Refreshes wait for the export, because they would overwrite its files. A failover or a move aborts it. */
+  async export({ id, name }: StandbyExportRequest, stream: Duplex, outer: AbortSignal): Promise<void> {
+    const { target, exports } = this.#getState(id);
+    const controller = new AbortController();
+    const signal = AbortSignal.any([outer, controller.signal]);
+    const result = this.#queue.run(id, signal, async () => {
+      const written = writeArchive(await target.findCopy(name), stream, signal);
+      exports.set(controller, Promise.allSettled([written]));
+      return { written };
+    });
+    const [outcome] = await Promise.allSettled([(await result).written]);
+    exports.delete(controller);
+    signal.throwIfAborted();
+    if (outcome.status === "rejected") throw outcome.reason;
+  }
+
+  #abortExports(id: string): void {
+    for (const controller of this.#getState(id).exports.keys())
+      controller.abort(precondition("the export was interrupted, because the standby copy is being used or removed"));
+  }
+
   seed(request: SeedRequest, signal: AbortSignal): Promise<void> {
+    this.#abortExports(request.standbyId);
     return this.#runExclusively(request.standbyId, signal, ({ target }) => target.seed(request, signal));
   }
 
@@ -63,7 +94,7 @@ export class StandbyHandler {
   }
 
   async #dispatch(
-    { source, target }: StandbyState,
+    { source, target, exports }: StandbyState,
     operation: StandbyOperation,
     signal: AbortSignal,
   ): Promise<unknown> {
@@ -77,6 +108,7 @@ export class StandbyHandler {
       case "confirm":
         return await target.confirm(operation, signal);
       case "open": {
+        await abortable(Promise.all(exports.values()), signal);
         const { names, seedId: standbyId } = operation;
         if (standbyId !== undefined)
           await target.prefill(names, (name, directory) => this.seed({ standbyId, name, directory }, signal));
@@ -102,6 +134,7 @@ export class StandbyHandler {
       source: new StandbySource(this.#host, this.#leases),
       target: new StandbyTarget(this.#host.engine, id),
       transfers: new AbortController(),
+      exports: new Map(),
     };
     this.#states.set(id, state);
     return state;

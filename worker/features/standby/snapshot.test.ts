@@ -9,7 +9,8 @@ import { VolumeSnapshot } from "./snapshot.ts";
 
 const { signal } = new AbortController();
 const setUp = `mkdir -p a/b/c '#d' e v1; for f in a/x a/b/x a/b/c/x '#d/x' v1/x top; do echo "$f" >"$f"; done
-: >a/empty; ln -s v1 link; mkfifo a/pipe`;
+head -c 300000 /dev/urandom >a/b/large; cp a/b/large large; cp large '#d/large'; : >a/empty; ln -s v1 link; mkfifo a/pipe`;
+const overwrite = (file: string): string => `echo new | dd of=${file} bs=1 seek=262142 conv=notrunc status=none`;
 const changes = {
   "changed files": "echo new >a/b/x; echo new >top; echo new >'#d/x'; : >a/x; echo new >a/empty",
   "new entries": "mkdir -p a/b/n/m; echo new >a/b/n/m/x; ln -s x a/b/n/l; : >'#d/;y'",
@@ -19,7 +20,11 @@ const changes = {
   "a directory in place of a link or file": "rm link top; mkdir link top; echo new >link/x; echo new >top/x",
   "a file in place of a directory": "rm -r a/b link; echo new >a/b; echo new >link",
   "a link in place of a directory or file": "rm -r a/b top; ln -s ../v1 a/b; ln -s v1 top",
-  "hard links": "ln a/x e/x; ln a/x a/b/y",
+  "hard links": "ln a/x e/x; ln a/x a/b/y; ln large e/large",
+  "changed blocks with the old time": `touch -r large e/t; ${overwrite("large")}; touch -r e/t large; ${overwrite("'#d/large'")}`,
+  "new sizes": "echo new >>large; truncate -s 100001 a/b/large; truncate -s 900000 '#d/large'",
+  "new metadata of large files": "chmod 4750 large; chown 7:8 a/b/large; touch -d @5.5 '#d/large'",
+  "a large file in place of a link or directory": "rm -r link v1 a/pipe; cp large link; cp large v1; cp large a/pipe",
 };
 
 function describeTree(cwd: string): string {
@@ -30,48 +35,85 @@ function describeTree(cwd: string): string {
 describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
   afterEach(() => void vi.restoreAllMocks());
 
-  function createVolume() {
+  function createVolume({ canClone = false } = {}) {
     const root = fs.mkdtempSync(`${tmpdir()}/skein-snapshot-`);
     onTestFinished(() => fs.rmSync(root, { recursive: true }));
     const paths = { volume: `${root}/volume` as VolumeDirectory, snapshot: `${root}/snapshot` as VolumeDirectory };
     fs.mkdirSync(paths.volume);
     // Makes all entries count as settled.
     vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 60_000);
-    const snapshot = new VolumeSnapshot();
+    // Without reflinks, cp copies the files instead.
+    const snapshot = new VolumeSnapshot(realClock, async () => canClone);
     return {
       paths,
       snapshot,
       change: (script: string) => execFileSync("sh", ["-ec", script], { cwd: paths.volume }),
-      stage: async () => await snapshot.stage(paths, await snapshot.scan(paths.volume, signal), signal),
-      async expectExactCapture(): Promise<void> {
-        await snapshot.capture(paths, signal);
+      stage: async () =>
+        await snapshot.stage(paths, await snapshot.scan(paths.volume, signal), { isRehearsal: true, signal }),
+      async expectExactCapture(kind: "capture" | "captureLive" = "capture"): Promise<void> {
+        await snapshot[kind](paths, signal);
         expect(describeTree(paths.snapshot)).toBe(describeTree(paths.volume));
       },
     };
   }
 
   test.each(Object.entries(changes))("is exact after %s", async (_, script) => {
-    for (const isStagedAgain of [false, true]) {
+    for (const step of ["capture", "stage", "captureLive"] as const) {
       const volume = createVolume();
       volume.change(setUp);
       await volume.stage();
       volume.change(script);
-      if (isStagedAgain) await volume.stage();
-      await volume.expectExactCapture();
+      if (step === "stage") await volume.stage();
+      await volume.expectExactCapture(step === "stage" ? "capture" : step);
     }
   });
 
+  test("does not write through a hard link that the volume no longer has", async () => {
+    const volume = createVolume();
+    volume.change(`${setUp}; ln large e/large`);
+    await volume.stage();
+    await volume.expectExactCapture();
+    volume.change(`cp large new; mv new large; ${overwrite("large")}`);
+    await volume.expectExactCapture();
+  });
+
+  test("writes only the changed blocks of a large file, even after skeind has restarted", async () => {
+    const volume = createVolume();
+    volume.change("head -c 30000000 /dev/urandom >table");
+    await volume.stage();
+    const path = `${volume.paths.snapshot}/table`;
+    const describeFile = () => [fs.statSync(path).ino, fs.statSync(path).birthtimeMs];
+    const before = describeFile();
+    for (const snapshot of [volume.snapshot, new VolumeSnapshot(realClock)]) {
+      volume.change("head -c 9 /dev/urandom | dd of=table conv=notrunc status=none; echo new >>table");
+      await snapshot.capture(volume.paths, signal);
+      await snapshot.releaseBusyFiles(volume.paths.snapshot, signal);
+      expect([describeTree(volume.paths.snapshot), describeFile()]).toEqual([
+        describeTree(volume.paths.volume),
+        before,
+      ]);
+    }
+  });
+
+  test("restores a file that another process has deleted from a live snapshot", async () => {
+    const volume = createVolume();
+    volume.change(setUp);
+    await volume.expectExactCapture("captureLive");
+    fs.rmSync(`${volume.paths.snapshot}/a/b/x`);
+    await volume.expectExactCapture("captureLive");
+  });
+
   test.each(Object.entries({ ...changes, "no change": "true" }))(
-    "releases only the busy files, and is exact again after %s",
+    "releases only the busy clones, and is exact again after %s",
     async (_, script) => {
-      const volume = createVolume();
+      const volume = createVolume({ canClone: true });
       volume.change(setUp);
       await volume.stage();
-      volume.change("echo busy >a/b/x; echo busy >top");
+      volume.change("echo busy >>a/b/large; echo busy >>large");
       await volume.snapshot.capture(volume.paths, signal);
       await volume.snapshot.releaseBusyFiles(volume.paths.snapshot, signal);
       const exists = (path: string): boolean => fs.existsSync(`${volume.paths.snapshot}/${path}`);
-      expect(["a/b/x", "top", "a/x"].filter(exists)).toEqual(["a/x"]);
+      expect(["a/b/large", "large", "#d/large"].filter(exists)).toEqual(["#d/large"]);
       volume.change(script);
       await volume.stage();
       await volume.expectExactCapture();

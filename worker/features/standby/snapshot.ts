@@ -1,131 +1,153 @@
 import { mkdir } from "node:fs/promises";
-import { dirname } from "node:path";
-import { Readable } from "node:stream";
-import { assertPresent } from "../../../base/assert.ts";
-import type { VolumeListing } from "../../io/volumes/file-list.ts";
-import { enterVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
-import { spawnInVolume } from "../../io/volumes/process.ts";
-import { invalidateFiles } from "../../io/volumes/transfer/invalidate.ts";
-import { encodePaths, findChanges, settleVolume } from "../../io/volumes/transfer/pass.ts";
-import { mirrorEntries, mirrorLocally } from "../../io/volumes/transfer/rsync.ts";
+import type { Clock } from "../../../base/clock.ts";
+import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
+import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
+import { PathList } from "../../io/volumes/path-list.ts";
+import { type ChangeOptions, compareVersions, settleVolume } from "../../io/volumes/transfer/pass.ts";
+import { mirrorLocally } from "../../io/volumes/transfer/rsync.ts";
+import { VersionSet } from "../../io/volumes/version-set.ts";
+import { ChangedEntries, copyEntries, runOnFiles, tryClone } from "./copy-entries.ts";
+import type { SnapshotPaths } from "./patch-files.ts";
 
-export interface SnapshotPaths {
-  readonly volume: VolumeDirectory;
-  readonly snapshot: VolumeDirectory;
+export interface Scan extends Awaited<ReturnType<typeof compareVersions>> {
+  /** The changed entries that get a new version with any further write. */
+  readonly settled: ChangedEntries;
+  /** The other changed entries. */
+  readonly busy: ChangedEntries;
+  readonly listingMs: number;
 }
 
-type Scan = Awaited<ReturnType<typeof findChanges>>;
+/** `isSettled` is true if any later write changes the volume's fingerprint. */
+export type CapturedListing = VolumeListing & { readonly isSettled: boolean };
+
+/** rsync's comparison of a whole volume lists both directories, and reads the attributes of each entry. */
+const listingsPerComparison = 3;
 
 /**
- * Maintains the local copy of one volume. Files are cloned if the file system supports reflinks, and copied otherwise.
- * Files that have stopped changing are copied while the task runs, so that the pause covers only the busy files.
+ * Maintains the local copy of one volume. Large files are cloned if the file system supports reflinks. Otherwise, only
+ * their changed blocks are written. Files that have stopped changing are copied while the task runs, so that the pause
+ * covers only the busy files.
+ *
+ * Only the memory of skeind says what the snapshot has. After a crash, every file is therefore compared or copied again.
  */
 export class VolumeSnapshot {
+  readonly #clock: Pick<Clock, "monotonic">;
+  readonly #probe: typeof tryClone;
   /** The versions of the volume's entries that the snapshot is known to have. */
-  #copiedVersions: ReadonlySet<string> = new Set();
+  #copiedVersions = new VersionSet();
   /** Set after a failure that may have left any part of the snapshot outdated. */
   #needsFullComparison = false;
-  /** The files that the last capture has copied. The next refresh copies them again, even if they do not change. */
-  #busyFiles: readonly string[] = [];
+  #canClone = false;
+  /** The files that the last capture has cloned. The next refresh clones them again, even if they do not change. */
+  #busyClones = new PathList();
+
+  /** Only tests set `probe`. */
+  constructor(clock: Pick<Clock, "monotonic">, probe = tryClone) {
+    this.#probe = probe;
+    this.#clock = clock;
+  }
 
   async scan(volume: VolumeDirectory, signal: AbortSignal): Promise<Scan> {
     const settledBefore = await settleVolume(volume, signal);
-    return await findChanges(volume, this.#copiedVersions, { isLive: true, settledBefore, signal });
-  }
-
-  /** Copies the settled entries of a scan while the task runs. */
-  async stage(paths: SnapshotPaths, { changes }: Scan, signal: AbortSignal): Promise<void> {
-    await mkdir(paths.snapshot, { recursive: true });
-    this.#forgetAllExcept(changes.unchangedVersions);
-    const others = changes.others.filter(({ isSettled }) => isSettled);
-    if (!(await copyEntries(paths, { paths: changes.settledPaths, others }, signal))) {
-      await mirrorLocally(paths.volume, paths.snapshot, { isFinal: false, hasHoles: changes.hasHoles, signal });
-      this.#needsFullComparison = true;
-    }
-    this.#copiedVersions = changes.versions;
+    return await this.#compare(volume, { isLive: true, settledBefore, signal });
   }
 
   /**
-   * Makes the snapshot an exact copy. Nothing may write to the volume meanwhile. `isSettled` is true if any later write
-   * changes the volume's fingerprint.
+   * Copies the settled entries of a scan while the task runs. A rehearsal copies the busy entries too, as a capture would.
+   * Returns how long a capture with the same changes would take.
    */
-  async capture(paths: SnapshotPaths, signal: AbortSignal): Promise<VolumeListing & { readonly isSettled: boolean }> {
+  async stage(
+    paths: SnapshotPaths,
+    scan: Scan,
+    { isRehearsal, signal }: { readonly isRehearsal: boolean; readonly signal: AbortSignal },
+  ): Promise<number> {
+    const { settled, busy, hasHardLinks, listingMs } = scan;
+    await mkdir(paths.snapshot, { recursive: true });
+    this.#copiedVersions = scan.unchangedVersions;
+    const all = ChangedEntries.join(settled, busy);
+    this.#canClone ||= await this.#probe(paths, all.largeFiles, signal);
+    const options = { canClone: this.#canClone, signal };
+    // A clone blocks the writes to its file, so a rehearsal with clones would be a pause itself.
+    const entries = isRehearsal && !this.#canClone ? all : settled;
+    const startedAt = this.#clock.monotonic();
+    const isCopied = await copyEntries(paths, entries, options);
+    const copyMs = this.#clock.monotonic() - startedAt;
+    // A busy file may fail, because the capture copies it anyway.
+    if (!isCopied && (entries === settled || !(await copyEntries(paths, settled, options)))) {
+      this.#needsFullComparison = true;
+      await this.#mirrorLive(paths, scan, signal);
+    }
+    this.#copiedVersions = scan.versions;
+    return copyMs + listingMs * (this.#needsFullComparison || hasHardLinks ? 1 + listingsPerComparison : 1);
+  }
+
+  /** Makes the snapshot an exact copy. Nothing may write to the volume meanwhile. */
+  async capture(paths: SnapshotPaths, signal: AbortSignal): Promise<CapturedListing> {
     // No entry counts as settled, because collecting the versions would lengthen the pause.
-    const options = { isLive: false, settledBefore: Number.NEGATIVE_INFINITY, signal };
-    const { changes, listing } = await findChanges(paths.volume, this.#copiedVersions, options);
-    // The changed files do not count as copied. They may have dirty pages, to which a task can write unnoticed.
-    this.#forgetAllExcept(changes.unchangedVersions);
-    // Only rsync's comparison of the whole volume recreates all hard links.
-    const wasIncomplete = this.#needsFullComparison || changes.hasHardLinks;
-    this.#needsFullComparison = true;
-    if (!(await copyEntries(paths, changes, signal)) || wasIncomplete)
-      await mirrorLocally(paths.volume, paths.snapshot, { isFinal: true, hasHoles: changes.hasHoles, signal });
+    const scan = await this.#compare(paths.volume, { isLive: false, settledBefore: Number.NEGATIVE_INFINITY, signal });
+    const { busy, hasHoles, listing } = scan;
+    if (!(await this.#copyForCapture(paths, scan, signal)))
+      await mirrorLocally(paths.volume, paths.snapshot, { isFinal: true, hasHoles, signal });
     this.#needsFullComparison = false;
-    this.#busyFiles = changes.hasHardLinks ? [] : changes.paths;
-    return { ...listing, isSettled: changes.paths.length === 0 };
+    return { ...listing, isSettled: !busy.hasFiles };
   }
 
   /**
-   * Deletes the copies of the busy files, so that the next pause does not have to. While a clone exists, XFS also moves
+   * Copies every write from before the call while the task runs. The files may be from different moments. Returns the
+   * snapshot's size, and the volume's fingerprint.
+   */
+  async captureLive(paths: SnapshotPaths, signal: AbortSignal): Promise<CapturedListing> {
+    const scan = await this.scan(paths.volume, signal);
+    const list = () => listVolumeFiles(paths.snapshot, { isLive: false, signal });
+    let listing = (await this.#copyForCapture(paths, scan, signal)) ? await list() : undefined;
+    // Either the task has added or removed entries since the scan, or another process has deleted some of the snapshot.
+    if (listing?.entryCount !== scan.listing.entryCount) {
+      // Files may vanish at any time. A file that cannot be read twice, however, must not be left out silently.
+      const failure = (await this.#mirrorLive(paths, scan, signal)) && (await this.#mirrorLive(paths, scan, signal));
+      if (failure !== undefined) throw failure;
+      listing = await list();
+    }
+    this.#needsFullComparison = false;
+    this.#copiedVersions = scan.versions;
+    const isSettled = !scan.busy.hasFiles && scan.busy.structure.isEmpty;
+    return { ...listing, fingerprint: scan.listing.fingerprint, isSettled };
+  }
+
+  /**
+   * Deletes the clones of the busy files, so that the next pause does not have to. While a clone exists, XFS also moves
    * each block that the task overwrites. That fragments the file, and makes every later clone slower.
    */
   async releaseBusyFiles(snapshot: VolumeDirectory, signal: AbortSignal): Promise<void> {
-    const files = this.#busyFiles;
-    this.#busyFiles = [];
+    const files = this.#busyClones;
+    this.#busyClones = new PathList();
     // A file that cannot be deleted is harmless, because the next refresh replaces it.
-    if (files.length > 0) await runOnFiles(snapshot, ["xargs", "--null", "rm", "--force", "--"], files, signal);
+    if (!files.isEmpty) await runOnFiles(snapshot, ["xargs", "--null", "rm", "--force", "--"], files, signal);
   }
 
-  #forgetAllExcept(unchangedVersions: readonly string[]): void {
-    if (unchangedVersions.length < this.#copiedVersions.size) this.#copiedVersions = new Set(unchangedVersions);
+  /** Returns false if only a comparison of the whole volume can complete the snapshot. */
+  async #copyForCapture(paths: SnapshotPaths, scan: Scan, signal: AbortSignal): Promise<boolean> {
+    const { settled, busy, hasHardLinks } = scan;
+    // The changed files do not count as copied. They may have dirty pages, to which a task can write unnoticed.
+    this.#copiedVersions = scan.unchangedVersions;
+    // Only rsync's comparison of the whole volume recreates all hard links.
+    const wasIncomplete = this.#needsFullComparison || hasHardLinks;
+    this.#needsFullComparison = true;
+    this.#busyClones = this.#canClone && !hasHardLinks ? busy.largeFiles : new PathList();
+    const options = { canClone: this.#canClone, signal };
+    return (await copyEntries(paths, ChangedEntries.join(settled, busy), options)) && !wasIncomplete;
   }
-}
 
-/** Copies the changed entries without comparing the whole volume. Returns false if any entry failed. */
-async function copyEntries(
-  paths: SnapshotPaths,
-  { paths: files, others }: Pick<Scan["changes"], "paths" | "others">,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const mirror = async (list: readonly string[], onlyDirectories: boolean): Promise<boolean> =>
-    list.length === 0 ||
-    (await mirrorEntries(paths.volume, paths.snapshot, encodePaths(list), { onlyDirectories, signal }));
-  // The prefix "./" is needed because rsync ignores a listed path that starts with "#" or ";".
-  const structure = others.map(({ path, isDirectory }) => (isDirectory && path !== "" ? `./${path}/` : `./${path}`));
-  const hasStructure = await mirror(structure, false);
-  const hasFiles = await copyFiles(paths, files, signal);
-  // Replacing a file changes the modification time of its directory.
-  const parents = new Set(files.map((path) => (path.includes("/") ? `./${dirname(path)}` : "./")));
-  return hasStructure && hasFiles && (await mirror([...parents], true));
-}
+  /** Returns the error if a file could not be read. */
+  #mirrorLive(paths: SnapshotPaths, { hasHoles, hasHardLinks }: Scan, signal: AbortSignal): Promise<Error | undefined> {
+    const isInPlace = !hasHoles && !hasHardLinks;
+    return mirrorLocally(paths.volume, paths.snapshot, { isFinal: false, hasHoles, isInPlace, signal });
+  }
 
-/**
- * Copies files with cp, because rsync cannot clone. Returns false if any file failed, for example because it was
- * removed or has replaced a directory. The next rsync run then copies all of these files.
- */
-async function copyFiles(
-  { volume, snapshot }: SnapshotPaths,
-  files: readonly string[],
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (files.length === 0) return true;
-  const copy = ["cp", "--archive", "--parents", "--reflink=auto", "--remove-destination", "-t", snapshot, "--"];
-  const command = enterVolume(volume, "ro", ["xargs", "--null", ...copy]);
-  const isCopied = await runOnFiles(snapshot, command, files, signal);
-  if (!isCopied) await invalidateFiles(snapshot, Readable.from(files));
-  return isCopied;
-}
-
-/** Passes the paths to the command's standard input. Returns false if the command fails. */
-async function runOnFiles(
-  snapshot: VolumeDirectory,
-  command: readonly string[],
-  files: readonly string[],
-  signal: AbortSignal,
-): Promise<boolean> {
-  const { child, exit } = spawnInVolume(snapshot, command, { access: "rw", signal, stdio: ["pipe", "ignore", "pipe"] });
-  Readable.from(encodePaths(files)).pipe(assertPresent(child.stdin, "the input of xargs"));
-  const { code } = await exit;
-  signal.throwIfAborted();
-  return code === 0;
+  async #compare(volume: VolumeDirectory, options: ChangeOptions): Promise<Scan> {
+    const [settled, busy, startedAt] = [new ChangedEntries(), new ChangedEntries(), this.#clock.monotonic()];
+    const result = await compareVersions(volume, this.#copiedVersions, options, (entry, isSettled) =>
+      (isSettled ? settled : busy).add(entry),
+    );
+    return { ...result, settled, busy, listingMs: this.#clock.monotonic() - startedAt };
+  }
 }

@@ -7,6 +7,7 @@ import { MemoryEngine } from "../../engine/test/memory.ts";
 import { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { label } from "../../naming.ts";
 import { taskWith } from "../../test/sample.ts";
+import { VolumeSnapshot } from "./snapshot.ts";
 import { StandbySource } from "./source.ts";
 
 const operation = { id: "s1", names: ["data"], serviceId: "db", captureId: "c1", maxPauseMs: 60_000 };
@@ -47,6 +48,33 @@ describe.runIf(hasMountNamespaces)("a refresh", () => {
       expect(engine.calls.join()).toMatch(new RegExp(`${state.Status}(,healthy)+,pause db,unpause db$`));
     },
   );
+
+  test("neither pauses the task nor waits for its health check in the live mode", async () => {
+    const { engine, source } = await createSource([starting]);
+    const live = { ...operation, isLive: true };
+    expect((await source.stage(live, signal)).expectedPauseMs).toBe(0);
+    expect(await source.capture(live, signal)).toEqual({ pausedMs: 0, error: "" });
+    expect(engine.calls.join()).not.toContain("pause");
+  });
+
+  test.each([
+    { roundsMs: [100], name: "trusts a short first rehearsal" },
+    { roundsMs: [50_000, 900], name: "does not judge by the rehearsal that fills the snapshot" },
+    { roundsMs: [50_000, 9_000, 1_100], name: "rehearses again while the time falls" },
+    { roundsMs: [9_000, 8_000], name: "stops rehearsing when the time stays far too long" },
+  ])("$name", async ({ roundsMs }) => {
+    const { source } = await createSource([healthy]);
+    const stage = vi.spyOn(VolumeSnapshot.prototype, "stage");
+    onTestFinished(() => stage.mockRestore());
+    for (const ms of roundsMs) stage.mockResolvedValueOnce(ms);
+    expect((await source.stage({ ...operation, maxPauseMs: 1_000 }, signal)).expectedPauseMs).toBe(roundsMs.at(-1));
+    expect(stage).toHaveBeenCalledTimes(roundsMs.length);
+  });
+
+  test("sends no estimate to a leader of version 0.3", async () => {
+    const { source } = await createSource([healthy]);
+    expect(await source.stage({ ...operation, maxPauseMs: undefined }, signal)).not.toHaveProperty("expectedPauseMs");
+  });
 
   test.each([
     [starting, "until its first health check has passed"],

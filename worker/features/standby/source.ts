@@ -16,8 +16,10 @@ import { readVolumeOrigin } from "../../io/volumes/origin.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { advanceRefreshCounts } from "../../io/volumes/refresh-counts.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
+import type { VersionSet } from "../../io/volumes/version-set.ts";
 import { label } from "../../naming.ts";
-import { VolumeSnapshot } from "./snapshot.ts";
+import type { SnapshotPaths } from "./patch-files.ts";
+import { type CapturedListing, type Scan, VolumeSnapshot } from "./snapshot.ts";
 import { createStorage, findStorage, isDiskFullError, requireSpace, requireStorage } from "./storage.ts";
 
 type Operation<Kind> = StandbyOperation & { readonly kind: Kind };
@@ -31,6 +33,11 @@ interface Capture {
   readonly listings: readonly VolumeListing[];
 }
 
+type NamedPaths = SnapshotPaths & { readonly name: string };
+
+/** The first rehearsal also fills the snapshot and the page cache, so only a later one can show that a pause is too long. */
+const maxRehearsals = 3;
+
 /** The source's side of one standby. After a restart of skeind, the next refresh compares all files by content. */
 export class StandbySource {
   readonly #host: SourceHost;
@@ -38,7 +45,7 @@ export class StandbySource {
   readonly #snapshots = new Map<string, VolumeSnapshot>();
   #capture: Capture | undefined;
   /** For the last two captures that were sent, the versions of the snapshot's files in each volume. */
-  readonly #sentVersions = new Map<string, readonly ReadonlySet<string>[]>();
+  readonly #sentVersions = new Map<string, readonly VersionSet[]>();
 
   constructor(host: SourceHost, leases: PauseLeases) {
     this.#host = host;
@@ -46,7 +53,7 @@ export class StandbySource {
   }
 
   async stage(operation: Operation<"stage">, signal: AbortSignal): Promise<StageReport> {
-    const { id, names, serviceId } = operation;
+    const { id, names, serviceId, maxPauseMs, isLive = false } = operation;
     const { engine } = this.#host;
     const { running } = await this.#listWriters(names, serviceId);
     if ((await findStorage(engine, id)) === undefined) {
@@ -76,22 +83,52 @@ export class StandbySource {
       })),
       remappedRoot: await describeRemappedRoot(engine),
     };
+    // An older leader sends neither field, and gets no estimate.
+    const estimate = (ms: number) => (isLive || maxPauseMs !== undefined) && { expectedPauseMs: Math.ceil(ms) };
     const fingerprints = volumes.map(({ scan }) => scan.listing.fingerprint).join();
-    if (this.#capture?.fingerprints === fingerprints) return { ...report, unchangedSince: this.#capture.id };
+    if (this.#capture?.fingerprints === fingerprints)
+      return { ...report, ...estimate(0), unchangedSince: this.#capture.id };
     // Scan again after a wait, because the pause has to copy every file that has changed since the scan.
-    if (await this.#waitUntilPausable(running, signal)) return await this.stage(operation, signal);
+    if (!isLive && (await this.#waitUntilPausable(running, signal))) return await this.stage(operation, signal);
     this.#capture = undefined;
     try {
       const storage = await createStorage(engine, id);
       const totalBytes = report.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0);
       await requireSpace(storage, totalBytes, signal);
-      for (const { name, directory: volume, scan } of volumes)
-        await this.#getSnapshot(name).stage({ volume, snapshot: getSubdirectory(storage, name) }, scan, signal);
+      const all = volumes.map(({ name, directory: volume, scan }) => {
+        return { name, volume, snapshot: getSubdirectory(storage, name), scan };
+      });
+      const pauseMs = await this.#stageVolumes(all, isLive || running.length === 0 ? undefined : maxPauseMs, signal);
+      return { ...report, ...estimate(pauseMs), unchangedSince: "" };
     } catch (error) {
       await this.#freeSpaceAfter(error, id);
       throw error;
     }
-    return { ...report, unchangedSince: "" };
+  }
+
+  /**
+   * With `maxPauseMs`, rehearses the capture while the task runs, and returns the expected pause. Each rehearsal leaves
+   * less to copy, so a slow rehearsal is repeated.
+   */
+  async #stageVolumes(
+    volumes: readonly (NamedPaths & { readonly scan: Scan })[],
+    maxPauseMs: number | undefined,
+    signal: AbortSignal,
+  ): Promise<number> {
+    for (let round = 1, previousMs = Number.POSITIVE_INFINITY; ; round += 1) {
+      let pauseMs = 0;
+      for (const paths of volumes) {
+        const snapshot = this.#getSnapshot(paths.name);
+        const scan = round === 1 ? paths.scan : await snapshot.scan(paths.volume, signal);
+        pauseMs += await snapshot.stage(paths, scan, { isRehearsal: maxPauseMs !== undefined, signal });
+      }
+      if (maxPauseMs === undefined) return 0;
+      // The first rehearsal may have copied new files, in which case the task has had time to change many others.
+      const isShort = pauseMs <= (round === 1 ? maxPauseMs / 2 : maxPauseMs);
+      const isHopeless = pauseMs > 2 * maxPauseMs && pauseMs > previousMs / 2;
+      if (isShort || isHopeless || round === maxRehearsals) return pauseMs;
+      previousMs = pauseMs;
+    }
   }
 
   async capture(operation: Operation<"capture">, signal: AbortSignal): Promise<CaptureReport> {
@@ -106,6 +143,7 @@ export class StandbySource {
       }),
     );
     const writers = await this.#listWriters(names, serviceId);
+    if (operation.isLive === true) return await this.#captureLive(operation, volumes, signal);
     // A backup may have paused the task since `stage`, or a new task may have started.
     if (await this.#waitUntilPausable(writers.running, signal)) return await this.capture(operation, signal);
     let pausedAt: number | undefined;
@@ -129,15 +167,29 @@ export class StandbySource {
       for (const [index, { name, volume }] of writers.running.length === 0 ? volumes.entries() : [])
         if ((await listVolumeFiles(volume, { isLive: false, signal })).fingerprint !== listings[index]?.fingerprint)
           return { pausedMs, error: `another process changed volume ${name} while it was being copied` };
-      const isSettled = listings.every((listing) => listing.isSettled);
-      const fingerprints = isSettled ? listings.map(({ fingerprint }) => fingerprint).join() : undefined;
-      this.#capture = { id: captureId, fingerprints, listings };
+      this.#capture = createCapture(captureId, listings);
       return { pausedMs, error: "" };
     } catch (error) {
       const pausedMs = getPausedMs();
       signal.throwIfAborted();
       await this.#freeSpaceAfter(error, id);
       return { pausedMs, error: getErrorMessage(error) };
+    }
+  }
+
+  async #captureLive(
+    { id, captureId }: Operation<"capture">,
+    volumes: readonly NamedPaths[],
+    signal: AbortSignal,
+  ): Promise<CaptureReport> {
+    try {
+      const listings = [];
+      for (const paths of volumes) listings.push(await this.#getSnapshot(paths.name).captureLive(paths, signal));
+      this.#capture = createCapture(captureId, listings);
+      return { pausedMs: 0, error: "" };
+    } catch (error) {
+      await this.#freeSpaceAfter(error, id);
+      throw error;
     }
   }
 
@@ -148,7 +200,7 @@ export class StandbySource {
     // This follows the capture, so a snapshot of the node that has these counts also has the captured writes.
     await advanceRefreshCounts(this.#host.engine.volumeStore, refreshCounts);
     const storage = await requireStorage(this.#host.engine, id);
-    const versions: ReadonlySet<string>[] = [];
+    const versions: VersionSet[] = [];
     for (const [index, name] of names.entries()) {
       const snapshot = getSubdirectory(storage, name);
       const options = { isLive: false, settledBefore: Number.POSITIVE_INFINITY, signal };
@@ -188,7 +240,7 @@ export class StandbySource {
   }
 
   #getSnapshot(name: string): VolumeSnapshot {
-    const snapshot = this.#snapshots.get(name) ?? new VolumeSnapshot();
+    const snapshot = this.#snapshots.get(name) ?? new VolumeSnapshot(this.#host.clock);
     this.#snapshots.set(name, snapshot);
     return snapshot;
   }
@@ -221,4 +273,9 @@ export class StandbySource {
     }
     return { running: [...running], all: [...all].sort().join() };
   }
+}
+
+function createCapture(id: string, listings: readonly CapturedListing[]): Capture {
+  const isSettled = listings.every((listing) => listing.isSettled);
+  return { id, fingerprints: isSettled ? listings.map(({ fingerprint }) => fingerprint).join() : undefined, listings };
 }

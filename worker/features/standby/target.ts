@@ -222,6 +222,14 @@ export class StandbyTarget {
     await engine.removeVolume(keptName);
   }
 
+  /** Returns the current generation, or one of its volumes. Nothing writes to it before the next `open`. */
+  async findCopy(name: string | undefined): Promise<VolumeDirectory> {
+    const { storage, record } = await this.#find();
+    if (record === undefined) throw precondition("the standby copy no longer exists");
+    if (record.isInstalling === true) throw precondition("a failover is using the standby copy");
+    return getSubdirectory(storage, record.current, ...(name === undefined ? [] : [name]));
+  }
+
   /** Lets `fill` supply the files from which the first refresh starts. Does nothing after the first call. */
   async prefill(
     names: readonly string[],

@@ -6,7 +6,7 @@ import { createExitError, spawnInVolume } from "./process.ts";
 /** File names are arbitrary bytes, so they are stored as Latin-1 strings, which preserve every byte. */
 export const pathEncoding = "latin1";
 
-interface ListedEntry {
+export interface ListedEntry {
   /** As printed by `find`: "f" for a regular file, "d" for a directory, and so on. */
   readonly type: string;
   readonly hasHardLinks: boolean;

@@ -3,6 +3,8 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { expiredPauseText } from "../../../model/volume/standby-protocol.ts";
 import type { Engine, ExecRequest, ExecResult, Pause } from "../../engine/engine.ts";
 
 export interface LeaseStore {
@@ -24,6 +26,8 @@ interface PauseLimits {
   readonly maxMs: number;
   readonly signal: AbortSignal;
 }
+
+const execRetry = { attempts: 50, delayMs: 100 } as const;
 
 /**
  * Pauses containers while their volumes are read, and guarantees that they are unpaused again. A watchdog process unpauses a container
@@ -66,13 +70,25 @@ export class PauseLeases {
     return new Promise((resolve, reject) => {
       const start = (): Promise<void> =>
         new Promise((onStart) => {
-          void this.#engine
-            .exec(containerId, { ...request, onStart })
+          void this.#execWhenUnpaused(containerId, { ...request, onStart })
             .then(resolve, reject)
             .then(onStart);
         });
       this.#queue.run(containerId, request.signal, start).catch(reject);
     });
+  }
+
+  /** The engine may still list a container as paused just after it has confirmed the unpause. */
+  async #execWhenUnpaused(containerId: string, request: ExecRequest): Promise<ExecResult> {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await this.#engine.exec(containerId, request);
+      } catch (error) {
+        const isPaused = isEngineError(error, "conflict") && getErrorMessage(error).includes("is paused");
+        if (!isPaused || attempt === execRetry.attempts) throw error;
+      }
+      await wait(execRetry.delayMs, request.signal);
+    }
   }
 
   async #runPaused<Result>(
@@ -150,6 +166,6 @@ export class PauseLeases {
 
 function createExpiryError(maxMs: number, { purpose, limitHint }: LeaseOptions): Error {
   return new Error(
-    `the ${purpose} needed to pause the task for more than ${formatWaitTime(maxMs)}, so the task was resumed: ${limitHint}`,
+    `the ${purpose} ${expiredPauseText} ${formatWaitTime(maxMs)}, so the task was resumed: ${limitHint}`,
   );
 }

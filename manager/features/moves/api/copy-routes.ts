@@ -9,6 +9,7 @@ import { volumeRemovalQuery } from "../../../../model/parse/volume-removal.ts";
 import { volumeRevertQuery } from "../../../../model/parse/volume-revert.ts";
 import { getReservation } from "../../../../model/volume/copy-state.ts";
 import { exportChannel } from "../../../../model/volume/move-protocol.ts";
+import { type StandbyExportRequest, standbyExportChannel } from "../../../../model/volume/standby-protocol.ts";
 import { withRedactedErrors } from "../../../api/authz/authorize-route.ts";
 import { authorizeEarly, getClusterView } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
@@ -18,6 +19,7 @@ import { parseStrictBoolean } from "../../../api/http/query.ts";
 import { parseExistingCopy, parseForgetVolume, parseUseVolume } from "../../../api/routes/skein/cluster-volume.ts";
 import { requireRole } from "../../../authz/rbac/routes.ts";
 import { createRemovalError, requireRemovableCopy } from "../../../volume/removal.ts";
+import { findExportedCopy } from "../../../volume/standby-export.ts";
 import type { CopyChange, RemoveVolume } from "../copies/commands.ts";
 import { authorizeRevert, createRevertError, planRevert, type RevertVolume } from "../copies/revert.ts";
 
@@ -39,16 +41,30 @@ export async function handleRevert(manager: ManagerBackend, call: Call): Promise
 }
 
 export async function handleExport(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const { name, nodeId } = parseExistingCopy(call, manager);
-  const copy = manager.view().volume(volumeId(nodeId, name));
-  if (copy !== undefined && getReservation(copy) !== undefined)
-    throw precondition(describeReservedCopy(name, copy.hostname));
+  const { name, nodeId, request } = parseExport(manager, call);
   await manager.submit({ kind: "exportVolume", name, nodeId }, call.signal);
-  const stream = await manager.openChannel(nodeId, { kind: exportChannel, body: name }, call.signal);
+  const stream = await manager.openChannel(nodeId, request, call.signal);
   // The node's error can become the response only until the headers are sent.
   if (stream.errored !== null) throw stream.errored;
   await once(stream, "readable", { signal: call.signal });
   return { status: 200, headers: { "content-type": "application/x-tar" }, body: stream };
+}
+
+function parseExport(manager: ManagerBackend, call: Call) {
+  const requested = call.params["id"] ?? "";
+  const standby = findExportedCopy(manager.view(), requested, call.query.get("node") ?? "");
+  if (standby !== undefined) {
+    const body: StandbyExportRequest = {
+      id: standby.id,
+      ...(standby.volumes.includes(requested) && { name: requested }),
+    };
+    return { name: requested, nodeId: standby.to, request: { kind: standbyExportChannel, body } };
+  }
+  const { name, nodeId } = parseExistingCopy(call, manager);
+  const copy = manager.view().volume(volumeId(nodeId, name));
+  if (copy !== undefined && getReservation(copy) !== undefined)
+    throw precondition(describeReservedCopy(name, copy.hostname));
+  return { name, nodeId, request: { kind: exportChannel, body: name } };
 }
 
 export async function handlePreview(manager: ManagerBackend, call: Call): Promise<ApiResponse> {

@@ -38,6 +38,13 @@ export function* listWarnings(
     ...withoutMirrored(
       yield* flatMapPausably(transition.changed, (service) => checkFinalSpec(transition, service, context)),
     ),
+    ...(yield* flatMapPausably(transition.services, ({ before, after }) =>
+      after === undefined || before?.spec !== after.spec
+        ? []
+        : context.features.flatMap(
+            (feature) => feature.checkUnchangedService?.(transition.after, after.spec, after.id) ?? [],
+          ),
+    )),
   ];
   return {
     warnings,

@@ -13,7 +13,8 @@ import { findSharingProblem } from "../../../volume/sharing-services.ts";
 import { findStartProblem } from "../failover.ts";
 import { describeLostWrites } from "../lost-writes.ts";
 import { type FailoverPlan, getNodeName, isSourceLost, listSelectableCopies, type Source } from "../replica.ts";
-import { getRefreshDelayMs, listReplicaStates, type ReplicaState } from "../status.ts";
+import { findSlowdown, getRefreshDelayMs, getUsualDurationMs } from "../schedule.ts";
+import { listReplicaStates, type ReplicaState } from "../status.ts";
 import { describeOmittedData } from "../wiped-volumes.ts";
 
 export function describeStandbys(view: View, service: Service, now: Instant): readonly StandbyStatus[] {
@@ -35,6 +36,7 @@ type DescribedState = Omit<ReplicaState, "isBlocked"> & { readonly obstacle: str
 function convertState(view: View, service: Service, state: DescribedState, now: Instant): StandbyStatus {
   const { source, active, copy, error, obstacle } = state;
   const policy = getStandbyPolicy(service.spec);
+  const slowdown = policy && active && !isSourceLost(view, source) ? findSlowdown(policy, active) : undefined;
   const to = (copy ?? active)?.to;
   const lostWrites = describeLostWrites(view, service, source.slot);
   const kept = listKeptCopies(view, service, source);
@@ -62,7 +64,14 @@ function convertState(view: View, service: Service, state: DescribedState, now: 
       },
     }),
     ...(active?.pausedMs !== undefined && { PausedMs: active.pausedMs }),
-    ...(policy && active && { IntervalSeconds: Math.ceil(getRefreshDelayMs(policy, active) / 1_000) }),
+    ...(policy &&
+      active && {
+        IntervalSeconds: Math.ceil(Math.max(getRefreshDelayMs(policy, active), getUsualDurationMs(active)) / 1_000),
+      }),
+    ...(slowdown && {
+      Slowdown: { MaxLossSeconds: Math.ceil(slowdown.maxLossMs / 1_000), Message: slowdown.description },
+    }),
+    ...(policy?.mode === "live" && { IsLive: true }),
     ...(error !== undefined && { Error: error }),
     ...(obstacle !== undefined && { Obstacle: obstacle }),
     ...(kept.length > 0 && { KeptCopies: kept }),

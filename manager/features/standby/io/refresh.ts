@@ -18,8 +18,14 @@ import {
   isRuntimeDirectory,
   listProtectedVolumes,
 } from "../../../../model/volume/emptied-volumes.ts";
-import { findService, isKeptForUser, listCompleteStandbys, type Standby } from "../../../../model/volume/standby.ts";
-import type { StageReport, StandbyStep } from "../../../../model/volume/standby-protocol.ts";
+import {
+  findService,
+  isKeptForUser,
+  listCompleteStandbys,
+  type PauseOverrun,
+  type Standby,
+} from "../../../../model/volume/standby.ts";
+import { expiredPauseText, type StageReport, type StandbyStep } from "../../../../model/volume/standby-protocol.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
 import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
@@ -33,7 +39,7 @@ import { isReader } from "../../../volume/sidecars.ts";
 import type { RefreshResult } from "../../../volume/standby-transitions.ts";
 import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { getNodeName } from "../replica.ts";
-import { getPauseDebtMs } from "../status.ts";
+import { countFailedPause, describeOverrun, getPauseDebtMs, predictOverrun } from "../schedule.ts";
 import { updateFromTarget } from "./copy-checks.ts";
 import { runStep, whileAllowed } from "./port.ts";
 
@@ -75,7 +81,10 @@ export class Refresh {
         port,
         () => findRefreshObstacle(port.view(), this.#standby),
         async (signal) => {
+          const startedAt = port.clock.monotonic();
           await this.#copy(signal);
+          const durationsMs = [...(this.#standby.durationsMs ?? []), Math.ceil(port.clock.monotonic() - startedAt)];
+          this.#result = { ...this.#result, durationsMs: durationsMs.slice(-3) };
           await this.#note();
           await this.#checkTask(signal);
         },
@@ -112,7 +121,9 @@ export class Refresh {
     if (problem !== undefined) throw new Error(problem);
     // Each time is read before the node is asked, so the copy is never older than reported, whatever the node's clock.
     const stagedAt = clock.now();
-    const source = parseStageReport(await run(from, { kind: "stage", serviceId }));
+    const { maxPauseMs } = this.#policy;
+    const isLive = this.#policy.mode === "live";
+    const source = parseStageReport(await run(from, { kind: "stage", serviceId, maxPauseMs, isLive }));
     const filledVolumes = this.#standby.volumes.filter((_, index) => source.volumes[index]?.isEmpty === false);
     const confirmation = { kind: "confirm", captureId: source.unchangedSince, capturedAt: stagedAt } as const;
     if (source.unchangedSince !== "" && (await run(to, confirmation)) === true) {
@@ -120,16 +131,17 @@ export class Refresh {
       return;
     }
     const protectedNames = await this.#protectFiles(source, filledVolumes, signal);
+    this.#rejectFutilePause(source);
     const captureId = `${stagedAt}-${Math.floor(this.#port.random.fraction() * 2 ** 32)}`;
     const open = async () => parseCaptureId(await run(to, { kind: "open", captureId, source, ...this.#findSeed() }));
     // Another node would not accept empty volumes either.
     const baseId = await (source.volumes.every(({ isEmpty }) => isEmpty) ? open() : this.#blameTarget(open));
     const capturedAt = clock.now();
-    const { maxPauseMs } = this.#policy;
     const { pausedMs, error } = parseCaptureReport(
-      await run(from, { kind: "capture", serviceId, captureId, maxPauseMs }),
+      await run(from, { kind: "capture", serviceId, captureId, maxPauseMs, isLive }),
     );
     this.#result = { ...this.#result, pausedMs: Math.min(pausedMs, 2 * maxPauseMs) };
+    if (error.includes(expiredPauseText)) this.#failWithOverrun(countFailedPause(this.#policy, this.#standby));
     if (error !== "") throw new Error(`node ${getNodeName(this.#port.view(), from)}: ${error}`);
     const lastingNames = this.#listLastingVolumes().filter((name) => filledVolumes.includes(name));
     const refreshCounts = counts
@@ -150,6 +162,20 @@ export class Refresh {
       directoryIds,
       refreshCounts,
     };
+  }
+
+  #rejectFutilePause({ expectedPauseMs }: StageReport): void {
+    if (this.#policy.mode === "live" && expectedPauseMs === undefined)
+      throw new Error(
+        `node ${getNodeName(this.#port.view(), this.#standby.from)} does not support skein.standby.mode=live: upgrade skeind on the node, or remove the label`,
+      );
+    const overrun = predictOverrun(this.#policy, this.#standby, expectedPauseMs ?? 0);
+    if (overrun !== undefined) this.#failWithOverrun(overrun);
+  }
+
+  #failWithOverrun(overrun: PauseOverrun): never {
+    this.#result = { ...this.#result, overrun };
+    throw new Error(describeOverrun(overrun));
   }
 
   #listLastingVolumes(): readonly string[] {

@@ -7,31 +7,35 @@ import { wait } from "../../../../base/io/wait.ts";
 import type { TransferRequest } from "../../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../../engine/engine.ts";
 import { DiskBudget } from "../disk-budget.ts";
-import { listVolumeFiles, pathEncoding, splitRecords, type VolumeListing } from "../file-list.ts";
+import { type ListedEntry, listVolumeFiles, splitRecords, type VolumeListing } from "../file-list.ts";
 import type { VolumeDirectory } from "../local-directory.ts";
+import { PathList } from "../path-list.ts";
 import { flushVolume } from "../process.ts";
+import { hashVersion, VersionSet } from "../version-set.ts";
 import { invalidateFiles } from "./invalidate.ts";
 import { receiveVolume, type SendOptions, sendVolume } from "./rsync.ts";
 
 /* One pass that copies a directory to another node. Moves and standby copies use it. */
 
-/** The files of one volume that an rsync pass must send even if their size and modification time are unchanged. */
-interface ChangedFiles {
-  readonly paths: string[];
-  /** The changed files that are also in `versions`. */
-  readonly settledPaths: string[];
+/** The result of comparing a directory with the file versions that a copy has. */
+interface Comparison {
+  readonly listing: VolumeListing;
+  /** The versions that the copy will have once the changes have been copied. */
+  readonly versions: VersionSet;
   /** The versions that are still the same as in `copiedVersions`. */
-  readonly unchangedVersions: string[];
-  /** The changed directories, symbolic links and special files. */
-  readonly others: { readonly path: string; readonly isDirectory: boolean; readonly isSettled: boolean }[];
+  readonly unchangedVersions: VersionSet;
   /** Whether any entry has several hard links, even an unchanged entry. */
-  hasHardLinks: boolean;
-  bytes: number;
+  readonly hasHardLinks: boolean;
+  /** The size of the changed files. */
+  readonly bytes: number;
   /** See `minHoles`. */
-  hasHoles: boolean;
-  hasHugeFile: boolean;
-  /** The file versions that the target node will have once the pass has succeeded. */
-  readonly versions: Set<string>;
+  readonly hasHoles: boolean;
+  readonly hasHugeFile: boolean;
+}
+
+interface ChangedFiles extends Pick<Comparison, "versions" | "bytes" | "hasHoles" | "hasHugeFile"> {
+  /** The files that an rsync pass must send even if their size and modification time are unchanged. */
+  readonly paths: PathList;
 }
 
 /**
@@ -44,7 +48,7 @@ const recentChangeWindowMs = 2_000;
  * The maximum number of file versions that are tracked per volume, which limits memory usage. Any further files are
  * compared by content in every pass.
  */
-const maxTrackedFiles = 500_000;
+const maxTrackedFiles = 1_500_000;
 const hugeFileBytes = 8 * 1024 ** 3;
 /**
  * To preserve holes, rsync must rewrite every changed file in full. Smaller holes, such as those in PostgreSQL's
@@ -69,60 +73,69 @@ export async function settleVolume(directory: VolumeDirectory, signal: AbortSign
   return settledBefore;
 }
 
-interface ChangeOptions {
+export interface ChangeOptions {
   readonly isLive: boolean;
   /** Only files that changed before this time are included in `versions`. See `settleVolume`. */
   readonly settledBefore: Instant;
   readonly signal: AbortSignal;
 }
 
+/** Lists the directory, and calls `onChange` for each entry whose version is not in `copiedVersions`. */
+export async function compareVersions(
+  directory: VolumeDirectory,
+  copiedVersions: VersionSet | undefined,
+  { isLive, settledBefore, signal }: ChangeOptions,
+  onChange: (entry: ListedEntry, isSettled: boolean) => void,
+): Promise<Comparison> {
+  const [versions, unchangedVersions] = [new VersionSet(), new VersionSet()];
+  let [bytes, holeBytes, hasHardLinks, hasHugeFile] = [0, 0, false, false];
+  const onEntry = (entry: ListedEntry): void => {
+    hasHardLinks ||= entry.hasHardLinks;
+    const version = hashVersion(entry.version);
+    const isSettled = entry.changedAtMs < settledBefore && versions.size < maxTrackedFiles;
+    if (isSettled) versions.add(version);
+    if (copiedVersions?.has(version) === true) {
+      unchangedVersions.add(version);
+      return;
+    }
+    onChange(entry, isSettled);
+    if (entry.type !== "f") return;
+    bytes += entry.bytes;
+    holeBytes += Math.max(0, entry.bytes - entry.diskBytes);
+    hasHugeFile ||= entry.bytes > hugeFileBytes;
+  };
+  const listing = await listVolumeFiles(directory, { isLive, signal, onEntry });
+  const hasHoles = holeBytes > Math.max(minHoles.bytes, bytes * minHoles.fraction);
+  return { listing, versions, unchangedVersions, hasHardLinks, bytes, hasHoles, hasHugeFile };
+}
+
 /** Lists the directory, and returns the files whose versions are not in `copiedVersions`. */
 export async function findChanges(
   directory: VolumeDirectory,
-  copiedVersions: ReadonlySet<string> | undefined,
-  { isLive, settledBefore, signal }: ChangeOptions,
+  copiedVersions: VersionSet | undefined,
+  options: ChangeOptions,
 ): Promise<{ readonly changes: ChangedFiles; readonly listing: VolumeListing }> {
-  const changes: ChangedFiles = {
-    paths: [],
-    settledPaths: [],
-    unchangedVersions: [],
-    others: [],
-    hasHardLinks: false,
-    bytes: 0,
-    hasHoles: false,
-    hasHugeFile: false,
-    versions: new Set(),
-  };
-  let holeBytes = 0;
-  const listing = await listVolumeFiles(directory, {
-    isLive,
-    signal,
-    onEntry: ({ type, hasHardLinks, path, version, changedAtMs, bytes, diskBytes }) => {
-      changes.hasHardLinks ||= hasHardLinks;
-      const isSettled = changedAtMs < settledBefore && changes.versions.size < maxTrackedFiles;
-      if (isSettled) changes.versions.add(version);
-      if (copiedVersions?.has(version) === true) return void changes.unchangedVersions.push(version);
-      if (type !== "f") return void changes.others.push({ path, isDirectory: type === "d", isSettled });
-      changes.paths.push(path);
-      if (isSettled) changes.settledPaths.push(path);
-      changes.bytes += bytes;
-      holeBytes += Math.max(0, bytes - diskBytes);
-      changes.hasHugeFile ||= bytes > hugeFileBytes;
+  const paths = new PathList();
+  const { listing, versions, bytes, hasHoles, hasHugeFile } = await compareVersions(
+    directory,
+    copiedVersions,
+    options,
+    ({ type, path }) => {
+      if (type === "f") paths.add(path);
     },
-  });
-  changes.hasHoles = holeBytes > Math.max(minHoles.bytes, changes.bytes * minHoles.fraction);
-  return { changes, listing };
+  );
+  return { changes: { paths, versions, bytes, hasHoles, hasHugeFile }, listing };
 }
 
 /** Sends the directory. The target compares `changedPaths` by content. See `sendVolume` for the result. */
 export async function sendChanges(
   directory: VolumeDirectory,
-  changedPaths: readonly string[],
+  changedPaths: PathList,
   open: (step: TransferRequest["step"]) => Promise<Duplex>,
   options: SendOptions,
 ): Promise<boolean> {
   const paths = await open("invalidate");
-  await Promise.all([pipeline(Readable.from(encodePaths(changedPaths)), paths), finished(paths.resume())]);
+  await Promise.all([pipeline(Readable.from(changedPaths.encode()), paths), finished(paths.resume())]);
   const stream = await open("rsync");
   return await sendVolume(directory, stream, options).finally(() => stream.destroy());
 }
@@ -161,10 +174,4 @@ async function flushUntil(done: AbortSignal, directory: VolumeDirectory, signal:
 export async function describeRemappedRoot(engine: Engine): Promise<string> {
   const { remappedRoot } = await engine.info();
   return remappedRoot === undefined ? "" : `${remappedRoot.uid}:${remappedRoot.gid}`;
-}
-
-export function* encodePaths(paths: readonly string[]): Generator<Buffer> {
-  const batchSize = 1_000;
-  for (let start = 0; start < paths.length; start += batchSize)
-    yield Buffer.from(`${paths.slice(start, start + batchSize).join("\0")}\0`, pathEncoding);
 }

@@ -141,22 +141,38 @@ export async function receiveVolume(
     throw createExitError("rsync", result);
 }
 
-/** Makes `to` an exact copy of `from` on the same node. Files that cannot be read are an error only if `isFinal` is set. */
+interface MirrorOptions {
+  readonly isFinal: boolean;
+  readonly hasHoles: boolean;
+  /** Writes only the changed blocks. Never set it with `hasHoles`: see `receiveVolume`. */
+  readonly isInPlace?: boolean;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Makes `to` an exact copy of `from` on the same node. Unless `isFinal` is set, files may vanish, and the error about
+ * files that cannot be read is returned instead of thrown.
+ */
 export async function mirrorLocally(
   from: VolumeDirectory,
   to: VolumeDirectory,
-  {
-    isFinal,
-    hasHoles,
-    signal,
-  }: { readonly isFinal: boolean; readonly hasHoles: boolean; readonly signal: AbortSignal },
-): Promise<void> {
-  const command = ["rsync", ...mirrorOptions, ...(hasHoles ? ["--sparse"] : []), "./", `${to}/`];
+  { isFinal, hasHoles, isInPlace = false, signal }: MirrorOptions,
+): Promise<Error | undefined> {
+  const options = [...(hasHoles ? ["--sparse"] : []), ...(isInPlace ? ["--inplace", "--no-whole-file"] : [])];
+  const command = ["rsync", ...mirrorOptions, ...options, "./", `${to}/`];
   const stdio: StdioOptions = ["ignore", "ignore", "pipe"];
   const result = await spawnInVolume(to, enterVolume(from, "ro", command), { access: "rw", signal, stdio }).exit;
   signal.throwIfAborted();
   if (result.code !== 0 && (isFinal || !hasSkippedFiles(result))) throw createExitError("rsync", result);
+  return result.code === 23 ? createExitError("rsync", result) : undefined;
 }
+
+const scopeOptions = {
+  structure: ["--max-size=0"],
+  // If a file has grown since the caller copied its content, rsync copies only the new end.
+  fileAttributes: ["--size-only", "--existing", "--append"],
+  directoryAttributes: ["--filter=-! */"],
+} as const;
 
 /**
  * Copies the listed entries from `from` to `to`, without the content of regular files. A path with a trailing slash also
@@ -166,17 +182,10 @@ export async function mirrorEntries(
   from: VolumeDirectory,
   to: VolumeDirectory,
   encodedPaths: Iterable<Buffer>,
-  { onlyDirectories, signal }: { readonly onlyDirectories: boolean; readonly signal: AbortSignal },
+  { scope, signal }: { readonly scope: keyof typeof scopeOptions; readonly signal: AbortSignal },
 ): Promise<boolean> {
-  const selection = ["--no-recursive", "--dirs", "--from0", "--files-from=-", "--max-size=0"];
-  const command = [
-    "rsync",
-    ...mirrorOptions,
-    ...selection,
-    ...(onlyDirectories ? ["--filter=-! */"] : []),
-    "./",
-    `${to}/`,
-  ];
+  const selection = ["--no-recursive", "--dirs", "--from0", "--files-from=-"];
+  const command = ["rsync", ...mirrorOptions, ...selection, ...scopeOptions[scope], "./", `${to}/`];
   const stdio: StdioOptions = ["pipe", "ignore", "pipe"];
   const { child, exit } = spawnInVolume(to, enterVolume(from, "ro", command), { access: "rw", signal, stdio });
   Readable.from(encodedPaths).pipe(assertPresent(child.stdin, "rsync's input"));

@@ -52,7 +52,7 @@ function StandbyBanner({
   readonly status: StandbyStatus;
 }): ReactNode {
   const { Slot, Copy, IsSourceLost } = status;
-  const isHealthy = Copy !== undefined && status.Error === undefined && !IsSourceLost;
+  const isHealthy = Copy !== undefined && status.Error === undefined && status.Slowdown === undefined && !IsSourceLost;
   const hasReplicas = (service.replicas ?? 1) > 1;
   const query = new URLSearchParams(getFailoverQuery(status));
   const action = Copy !== undefined && (

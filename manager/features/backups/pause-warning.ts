@@ -1,0 +1,27 @@
+import { formatWaitTime } from "../../../base/duration.ts";
+import type { ServiceId } from "../../../base/id.ts";
+import type { BackupRun } from "../../../model/backup/run.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { backupLabel, getBackupPolicy } from "../../../model/labels/features/backups.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+
+/** Clients commonly time out after this long. */
+const longPauseMs = 30_000;
+
+/** Announces the pause of the next backup if the last one was long, unless the user has chosen a limit. */
+export function listPauseWarnings(
+  view: Pick<View, "backupRuns">,
+  spec: ServiceSpec,
+  id: ServiceId | undefined,
+): readonly string[] {
+  if (id === undefined || backupLabel.maxDowntime in spec.Labels || getBackupPolicy(spec)?.mode !== "pause") return [];
+  let last: BackupRun | undefined;
+  for (const run of view.backupRuns())
+    if (run.service?.id === id && run.kind === "backup" && run.state === "complete" && run.number > (last?.number ?? 0))
+      last = run;
+  const { downtimeMs = 0 } = last ?? {};
+  if (downtimeMs < longPauseMs) return [];
+  return [
+    `each backup pauses service ${spec.Name} for about ${formatWaitTime(downtimeMs)}: back up a dump with ${backupLabel.command}, or accept the pause by setting ${backupLabel.maxDowntime}`,
+  ];
+}

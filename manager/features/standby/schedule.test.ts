@@ -1,0 +1,76 @@
+import { expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { describeStandby } from "../../../client/standby.ts";
+import type { Standby } from "../../../model/volume/standby.ts";
+import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { describeStandbys } from "./api/convert.ts";
+import { countFailedPause, getRefreshDelayMs, predictOverrun } from "./schedule.ts";
+import { listSpecWarnings } from "./spec-warnings.ts";
+import { createCluster } from "./test/cluster.ts";
+
+const policy = { intervalMs: 10_000, maxPauseMs: 5_000, maxAgeMs: 600_000, mode: "pause" } as const;
+const failed = { error: "overrun", attemptedAt: 1 } as Standby; // The functions under test read only these fields.
+
+/** Returns what the user sees after a refresh with this result, if the next deploy has these labels. */
+function report(result: object, labels: Readonly<Record<string, string>> = {}) {
+  const cluster = createCluster();
+  const { state, service, leader } = cluster;
+  cluster.refresh({ attemptedAt: leader.now, capturedAt: leader.now, ...result });
+  const spec = { ...service.spec, Labels: { ...service.spec.Labels, ...labels } };
+  return {
+    explain: describeStandby(assertPresent(describeStandbys(state, service, leader.now)[0], "the status")),
+    alerts: cluster.problems().map(({ title, cause }) => `${title}: ${cause}`),
+    deploy: listSpecWarnings(state, spec, service.id),
+  };
+}
+
+test.each([
+  [{ pauseDebtMs: 7_500 }, /lose up to 4 minutes of writes.*every 3m45s instead of every 1m, because pauses/],
+  [{ durationsMs: [900_000, 150_000, 160_000] }, /lose up to 5 minutes of writes.*every 2m30s .*takes that long/],
+])("says everywhere how much a failover loses after %j", (result, pattern) => {
+  const text = expect.stringMatching(pattern);
+  expect(report(result)).toEqual({ explain: text, alerts: [text], deploy: [text] });
+  expect(report(result, { "skein.standby": "5m" }).deploy).toEqual([]);
+});
+
+test.each([{ pauseDebtMs: 5_000 }, { durationsMs: [900_000, 900_000] }, { durationsMs: [1_000, 1_000, 900_000] }])(
+  "does not report a slightly longer interval, the first copies, or one slow refresh: %j",
+  (result) => expect(report(result)).toMatchObject({ alerts: [], deploy: [] }),
+);
+
+test("postpones each pause that follows a failed pause for longer, until the user changes the policy", () => {
+  let standby = failed;
+  const delays = [1, 2, 3].map(() => {
+    standby = { ...standby, overrun: countFailedPause(policy, standby) };
+    return getRefreshDelayMs(policy, standby);
+  });
+  expect(delays).toEqual([250_000, 1_000_000, 4_000_000]);
+  expect(getRefreshDelayMs({ ...policy, maxPauseMs: 6_000 }, standby)).toBe(10_000);
+  expect(getRefreshDelayMs({ ...policy, mode: "live" }, { ...standby, pauseDebtMs: 60_000 })).toBe(10_000);
+});
+
+test("requires a margin only after a pause has failed", () => {
+  expect(predictOverrun(policy, failed, 4_900)).toBeUndefined();
+  expect(predictOverrun(policy, { ...failed, overrun: countFailedPause(policy, failed) }, 4_900)).toBeDefined();
+});
+
+test.each([
+  ["skein.standby.mode=live", "requires the label skein.standby"],
+  ["skein.standby=1m skein.standby.mode=fast", '"fast" is not "pause" or "live"'],
+  ["skein.standby=1m skein.standby.mode=live skein.standby.max-pause=5s", "applies only to the pause mode"],
+])("rejects %s", (labels, message) => {
+  const create = () => {
+    const spec = serviceSpec("app", ["volume=own:/data", ...labels.split(" ")]);
+    createCluster().run({ kind: "createService", spec });
+  };
+  expect(create).toThrow(message);
+});
+
+test("warns about a live copy of a database", () => {
+  const spec = serviceSpec("app", [
+    "volume=own:/var/lib/postgresql/data",
+    "skein.standby=1m",
+    "skein.standby.mode=live",
+  ]);
+  expect(listSpecWarnings(createCluster().state, spec, undefined)).toEqual([expect.stringContaining("may not start")]);
+});

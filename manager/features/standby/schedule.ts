@@ -1,0 +1,117 @@
+import { formatWaitTime } from "../../../base/duration.ts";
+import type { StandbyPolicy } from "../../../model/labels/features/standby.ts";
+import { getStandbyState } from "../../../model/volume/copy-state.ts";
+import type { PauseOverrun, Standby } from "../../../model/volume/standby.ts";
+import type { RefreshResult } from "../../volume/standby-transitions.ts";
+
+/* Decides whether a refresh may pause the task, and how often refreshes run. */
+
+/** Over time, pauses take at most 2% of the time. */
+const intervalPerPause = 50;
+/** This allowance prevents a single long pause from delaying the next refresh. */
+const allowedPauseDebtMs = 3_000;
+export const maxRetryMs = 30_000;
+/** The task starts again after a restore, and a refresh fails if that happens during its capture. */
+const restoreRetry = { delayMs: 2_000, withinMs: 30_000 } as const;
+/** The delay after an overrun grows by `factor` with each pause that has failed. */
+const overrunRetry = { factor: 4, maxRehearsalMs: 1_800_000, maxMs: 24 * 3_600_000 } as const;
+/** After a pause has failed, the source's estimate must be below this fraction of `max-pause`. */
+const marginAfterFailure = 0.8;
+/** An interval is reported if it exceeds the requested interval by both this factor and this time. */
+const longInterval = { factor: 2, ms: 30_000 } as const;
+
+/** Whether the last refresh failed before it had replaced the copy, and not in the checks of the task that follow. */
+export function hasFailedToCopy({ error, capturedAt, attemptedAt = 0 }: Standby): boolean {
+  return error !== undefined && (capturedAt === undefined || capturedAt < attemptedAt);
+}
+
+/** Returns the standby's overrun, unless the user has since raised `max-pause` or selected the live mode. */
+export function findOverrun({ mode, maxPauseMs }: StandbyPolicy, { overrun }: Standby): PauseOverrun | undefined {
+  return mode === "pause" && overrun !== undefined && maxPauseMs <= overrun.maxPauseMs ? overrun : undefined;
+}
+
+/** Returns an overrun if a pause that the source expects to take `expectedMs` must not start. */
+export function predictOverrun(policy: StandbyPolicy, standby: Standby, expectedMs: number): PauseOverrun | undefined {
+  const { maxPauseMs } = policy;
+  const failedPauses = findOverrun(policy, standby)?.failedPauses ?? 0;
+  const limitMs = failedPauses === 0 ? maxPauseMs : maxPauseMs * marginAfterFailure;
+  return expectedMs > limitMs ? { maxPauseMs, neededMs: Math.max(expectedMs, maxPauseMs), failedPauses } : undefined;
+}
+
+/** Returns the overrun after a pause has reached `max-pause`. */
+export function countFailedPause(policy: StandbyPolicy, standby: Standby): PauseOverrun {
+  const { maxPauseMs } = policy;
+  return { maxPauseMs, neededMs: maxPauseMs, failedPauses: (findOverrun(policy, standby)?.failedPauses ?? 0) + 1 };
+}
+
+export function describeOverrun({ maxPauseMs, neededMs }: PauseOverrun): string {
+  const limit = `skein.standby.max-pause (${formatWaitTime(maxPauseMs)})`;
+  const cause =
+    neededMs > maxPauseMs
+      ? `a refresh would pause the task for about ${formatWaitTime(neededMs)}, which exceeds ${limit}, so the task was not paused`
+      : `a refresh could not copy the busy files within ${limit}, so further pauses are postponed`;
+  return `${cause}: raise that limit, store Docker's volumes on XFS or btrfs, back up dumps with skein.backup.command instead, or run the database as members that replicate; for files that need no common moment, set skein.standby.mode=live`;
+}
+
+/** Returns the time from the start of the last refresh to the start of the next. */
+export function getRefreshDelayMs(policy: StandbyPolicy, standby: Standby): number {
+  const { attemptedAt = 0, restoredAt } = standby;
+  const followsRestore = restoredAt !== undefined && Math.abs(attemptedAt - restoredAt) < restoreRetry.withinMs;
+  const retryMs = followsRestore ? restoreRetry.delayMs : Math.min(policy.intervalMs, maxRetryMs);
+  const delayMs =
+    !hasFailedToCopy(standby) && getStandbyState(standby) !== "missing" && restoredAt === undefined
+      ? policy.intervalMs
+      : retryMs;
+  return Math.max(delayMs, getPauseDelayMs(policy, standby), getOverrunDelayMs(findOverrun(policy, standby)));
+}
+
+function getPauseDelayMs({ mode }: StandbyPolicy, { pauseDebtMs = 0 }: Standby): number {
+  return mode === "live" ? 0 : intervalPerPause * (pauseDebtMs - allowedPauseDebtMs);
+}
+
+/** A rehearsal does not pause the task, but it reads as much as a pause, so rehearsals get the same share of the time. */
+function getOverrunDelayMs(overrun: PauseOverrun | undefined): number {
+  if (overrun === undefined) return 0;
+  const delayMs = Math.min(intervalPerPause * overrun.neededMs, overrunRetry.maxRehearsalMs);
+  return Math.min(delayMs * overrunRetry.factor ** Math.max(0, overrun.failedPauses - 1), overrunRetry.maxMs);
+}
+
+/** Returns the standby's `pauseDebtMs` after a refresh. */
+export function getPauseDebtMs(previous: Standby, { attemptedAt, pausedMs }: RefreshResult): number {
+  const elapsedMs = Math.max(0, attemptedAt - (previous.attemptedAt ?? attemptedAt));
+  return Math.max(0, (previous.pauseDebtMs ?? 0) - Math.floor(elapsedMs / intervalPerPause)) + pausedMs;
+}
+
+/** One slow refresh does not count, and neither do the first two, each of which fills a generation. */
+export function getUsualDurationMs({ durationsMs = [] }: Standby): number {
+  return durationsMs.length < 3 ? 0 : Math.min(...durationsMs);
+}
+
+export interface Slowdown {
+  readonly intervalMs: number;
+  /** The copy's age just before the next refresh replaces it. */
+  readonly maxLossMs: number;
+  readonly description: string;
+}
+
+/** Returns undefined unless the refreshes succeed, but much less often than the policy requests. */
+export function findSlowdown(policy: StandbyPolicy, standby: Standby): Slowdown | undefined {
+  if (standby.capturedAt === undefined || hasFailedToCopy(standby)) return undefined;
+  const [pauseDelayMs, durationMs] = [getPauseDelayMs(policy, standby), getUsualDurationMs(standby)];
+  const intervalMs = Math.max(pauseDelayMs, durationMs);
+  if (intervalMs < Math.max(policy.intervalMs * longInterval.factor, policy.intervalMs + longInterval.ms))
+    return undefined;
+  const maxLossMs = intervalMs + durationMs;
+  const minutes = Math.ceil(maxLossMs / 60_000);
+  const loss = `a failover can lose up to ${minutes} minute${minutes === 1 ? "" : "s"} of writes`;
+  const cause =
+    pauseDelayMs >= durationMs
+      ? "because pauses may take only 2% of the time: store Docker's volumes on XFS or btrfs, run the database as members that replicate, or raise skein.standby"
+      : "because each refresh takes that long: use faster disks or a faster network, or raise skein.standby";
+  const intervals = `every ${formatWaitTime(intervalMs)} instead of every ${formatWaitTime(policy.intervalMs)}`;
+  return {
+    intervalMs,
+    maxLossMs,
+    description: `${loss}; refreshes are less frequent than requested, ${intervals}, ${cause}`,
+  };
+}
