@@ -8,18 +8,30 @@ import type { ServiceFailover, StandbyStatus } from "../../../model/api/volume-r
 import { docker, dockerCommand, engine, eventually, lab, skein } from "../harness/cluster.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { execInService, findContainer, query } from "./postgres-client.ts";
+import { startMeter } from "./refresh-meter.ts";
 import { type FileSystem, VolumeDisk } from "./volume-disk.ts";
 
-/* Prints the figures of docs/internals/benchmarks.md for a 1 GB database, and for 100,000 small files. */
+/*
+ * Prints the figures of docs/internals/benchmarks.md for standby copies of databases and of small files. `SIZES` selects
+ * the data, and `FILE_SYSTEMS` the disks.
+ */
 
 const fileSystems = (process.env["FILE_SYSTEMS"] ?? "xfs,ext4").split(",") as readonly FileSystem[];
-const filesScript = `cd /data; for d in $(seq 100); do mkdir -p $d; for f in $(seq 1000); do echo $f >$d/$f; done; done
+const allSizes = ["100k", "1GB", "300k", "0.5GB", "5GB"];
+const sizes = process.env["SIZES"]?.split(",") ?? allSizes;
+if (!sizes.every((size) => allSizes.includes(size))) throw new Error(`SIZES: select from ${allSizes.join(",")}`);
+const pgbenchScales = { "0.5GB": 33, "5GB": 333 };
+const measuredRefreshes = 3;
+const getFilesScript = (directories: number): string =>
+  `cd /data; for d in $(seq ${directories}); do mkdir -p $d; for f in $(seq 1000); do echo $f >$d/$f; done; done
 touch /tmp/ready; trap exit TERM; while [ ! -e /tmp/idle ]; do date >1/1; sleep 0.5; done; sleep 1d & wait`;
+// The shell must outlive pgbench. PostgreSQL is PID 1, and treats a killed orphan as a crash of its own child.
+const loadScript = "(pgbench -n -R 200 -T 3600; true) >/dev/null 2>&1 &";
 const postgresCommand = ["start-postgres", "-c", "max_wal_size=64MB"];
 let disks: readonly VolumeDisk[] = [];
 
 function untilStandby(service: string, isReached: (status: StandbyStatus) => boolean): Promise<StandbyStatus> {
-  return until({ what: `the standby of ${service}`, timeoutMs: 300_000, everyMs: 250 }, async () => {
+  return until({ what: `the standby of ${service}`, timeoutMs: 900_000, everyMs: 250 }, async () => {
     const all = await tryGetJson(lab.host("m1").skeinSocket, `/skein/v1/standbys?service=${service}`, 5_000);
     return (all as readonly StandbyStatus[] | undefined)?.find(isReached);
   });
@@ -46,6 +58,45 @@ function report(text: string): void {
 async function untilNextRefresh(name: string): Promise<StandbyStatus> {
   const before = await untilStandby(name, () => true);
   return await untilStandby(name, ({ Copy }) => Copy?.CapturedAt !== before.Copy?.CapturedAt);
+}
+
+/** Adds a standby copy with the default `max-pause`, and reports what its refreshes cost, or why there are none. */
+async function measureCost(subject: string, name: string, ...labels: readonly string[]): Promise<void> {
+  const startMeters = () => Promise.all([startMeter("w1"), startMeter("w2")]);
+  const since = `${Math.floor(Date.now() / 1_000)}`;
+  const [atStart] = await startMeters();
+  report(`${subject}, source without a standby: ${atStart(1).replace(/.*at most /, "")}`);
+  const flags = ["skein.standby=30s", ...labels].flatMap((label) => ["--label-add", label]);
+  await docker("m1", "service", "update", "-d", "--constraint-rm", "node.hostname==w1", ...flags, name);
+  const statuses: StandbyStatus[] = [];
+  let meters = await startMeters();
+  // The first two refreshes each fill a generation.
+  while (statuses.length < 2 + measuredRefreshes) {
+    if (statuses.length === 2) meters = await startMeters();
+    const last = statuses.at(-1)?.Copy?.CapturedAt;
+    const status = await untilStandby(name, ({ Copy, Error: error }) => Copy?.CapturedAt !== last || /max-pause/.test(error ?? ""));
+    if (status.Copy?.CapturedAt === last) {
+      const filters = ["--filter", "event=pause", "--since", since, "--until", `${Math.ceil(Date.now() / 1_000)}`];
+      const pauses = (await engine("w1", "events", ...filters)).split("\n").filter(Boolean).length;
+      report(`${subject}: ${statuses.length} copies and ${pauses} pauses, then: ${status.Error}`);
+      report(`${subject}, source: ${atStart(statuses.length + 1)}`);
+      expect(pauses).toBeLessThanOrEqual(statuses.length + 1);
+      return;
+    }
+    statuses.push(status);
+  }
+  report(`${subject}, source: ${meters[0](measuredRefreshes)}`);
+  report(`${subject}, standby: ${meters[1](measuredRefreshes)}`);
+  const times = statuses.slice(1).map(({ Copy }) => Date.parse(Copy?.CapturedAt ?? ""));
+  const gaps = times.slice(1).map((time, index) => Math.round((time - (times[index] ?? 0)) / 1_000));
+  const pauseMs = Math.max(...statuses.map(({ PausedMs = 0 }) => PausedMs));
+  report(`${subject}: longest pause ${pauseMs} ms, intervals ${gaps.join(", ")} s, reported ${statuses.at(-1)?.IntervalSeconds} s`);
+  if (labels.includes("skein.standby.mode=live")) expect(pauseMs).toBe(0);
+}
+
+async function createFiles(name: string, directories: number): Promise<void> {
+  const container = await create(name, "sh", "-c", getFilesScript(directories));
+  await engine("w1", "exec", container, "sh", "-c", "until [ -e /tmp/ready ]; do sleep 0.2; done; sleep 2");
 }
 
 async function readReceivedBytes(host: string): Promise<number> {
@@ -124,17 +175,41 @@ afterAll(async () => {
   await lab.down();
 });
 
-describe.each(fileSystems)("on %s", (type) => {
-  beforeAll(async () => {
-    disks = ["w1", "w2"].map((host) => new VolumeDisk(host, type));
-    await Promise.all(disks.map((disk) => disk.install("8G")));
-    await eventually("ready nodes", async () => !/Down|Unknown/.test(await docker("m1", "node", "ls")));
+async function installDisks(type: FileSystem, size: string): Promise<void> {
+  disks = ["w1", "w2"].map((host) => new VolumeDisk(host, type));
+  await Promise.all(disks.map((disk) => disk.install(size)));
+  await eventually("ready nodes", async () => !/Down|Unknown/.test(await docker("m1", "node", "ls")));
+}
+
+for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => sizes.includes(each)))
+  test(`measures the refreshes of a ${size} database on ext4`, { timeout: 3_600_000 }, async () => {
+    const name = `pg-${scale}`;
+    await installDisks("ext4", "16G");
+    await create(name, ...postgresCommand);
+    await query("w1", name, "select 1");
+    await execInService("w1", name, "sh", "-c", `(pgbench -i -q -I dtGp -s ${scale}; touch /tmp/ready) >/dev/null 2>&1 &`);
+    const isFilled = async () => (await execInService("w1", name, "ls", "/tmp")).includes("ready");
+    await until({ what: "the tables", timeoutMs: 1_800_000, everyMs: 1_000 }, isFilled);
+    expect(await query("w1", name, "select count(*) from pgbench_branches")).toBe(`${scale}`);
+    await execInService("w1", name, "sh", "-c", loadScript);
+    await measureCost(`ext4, ${size} database`, name);
+    await docker("m1", "service", "rm", name);
   });
 
-  test("copies 100,000 small files", async () => {
+if (sizes.includes("300k"))
+  test("measures the live refreshes of 300,000 small files on ext4", { timeout: 3_600_000 }, async () => {
+    await installDisks("ext4", "16G");
+    await createFiles("uploads", 300);
+    await measureCost("ext4, 300,000 files", "uploads", "skein.standby.mode=live");
+    await docker("m1", "service", "rm", "uploads");
+  });
+
+if (sizes.includes("100k") || sizes.includes("1GB")) describe.each(fileSystems)("on %s", (type) => {
+  beforeAll(() => installDisks(type, "8G"));
+
+  if (sizes.includes("100k")) test("copies 100,000 small files", async () => {
     const name = `files-${type}`;
-    const container = await create(name, "sh", "-c", filesScript);
-    await engine("w1", "exec", container, "sh", "-c", "until [ -e /tmp/ready ]; do sleep 0.2; done; sleep 2");
+    await createFiles(name, 100);
     report(`${type}, small files: ${await measureFirstRefresh(name)}`);
     report(`${type}, small files: next pause ${(await untilNextRefresh(name)).PausedMs} ms`);
     await execInService("w1", name, "touch", "/tmp/idle");
@@ -145,14 +220,14 @@ describe.each(fileSystems)("on %s", (type) => {
     await docker("m1", "service", "rm", name);
   });
 
+  if (!sizes.includes("1GB")) return;
+
   test("fails a 1 GB database over", async () => {
     const name = `pg-${type}`;
     report(`${type}, database: first query ${await measurePlainStart(name)} ms after a plain start`);
     await create(name, ...postgresCommand);
     await query("w1", name, "select 1");
     report(`${type}, database: ${await countTransactions(name)} without a standby`);
-    // The shell must outlive pgbench. PostgreSQL is PID 1, and treats a killed orphan as a crash of its own child.
-    const loadScript = "(pgbench -n -R 200 -T 600; true) >/dev/null 2>&1 &";
     const startLoad = () => execInService("w1", name, "sh", "-c", loadScript);
     await startLoad();
     report(`${type}, database: ${await measureFirstRefresh(name)}`);

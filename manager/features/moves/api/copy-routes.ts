@@ -19,7 +19,7 @@ import { parseStrictBoolean } from "../../../api/http/query.ts";
 import { parseExistingCopy, parseForgetVolume, parseUseVolume } from "../../../api/routes/skein/cluster-volume.ts";
 import { requireRole } from "../../../authz/rbac/routes.ts";
 import { createRemovalError, requireRemovableCopy } from "../../../volume/removal.ts";
-import { findExportedCopy } from "../../../volume/standby-export.ts";
+import { findExportedCopy } from "../copies/standby-export.ts";
 import type { CopyChange, RemoveVolume } from "../copies/commands.ts";
 import { authorizeRevert, createRevertError, planRevert, type RevertVolume } from "../copies/revert.ts";
 

@@ -1,8 +1,8 @@
-import { parseStorageName } from "../../base/standby-storage.ts";
-import type { View } from "../../model/cluster/view.ts";
-import { volumeId } from "../../model/cluster/volume.ts";
-import { getNodeName } from "../../model/node/description.ts";
-import { type CompleteStandby, listStandbyCopies } from "../../model/volume/standby.ts";
+import { parseStorageName } from "../../../../base/standby-storage.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { volumeId } from "../../../../model/cluster/volume.ts";
+import { getNodeName } from "../../../../model/node/description.ts";
+import { type CompleteStandby, listStandbyCopies } from "../../../../model/volume/standby.ts";
 
 /** Returns the standby copy that `skein volume ls` lists under this name, unless the node has such a volume itself. */
 export function findExportedCopy(view: View, name: string, node: string): CompleteStandby | undefined {
