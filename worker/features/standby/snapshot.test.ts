@@ -98,6 +98,7 @@ describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
   test("restores a file that another process has deleted from a live snapshot", async () => {
     const volume = createVolume();
     volume.change(setUp);
+    await volume.stage();
     await volume.expectExactCapture("captureLive");
     fs.rmSync(`${volume.paths.snapshot}/a/b/x`);
     await volume.expectExactCapture("captureLive");
