@@ -13,7 +13,10 @@ function readField(pid: number, file: string, name: string): number {
   return Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(readFileSync(`/proc/${pid}/${file}`, "utf8"))?.[1]);
 }
 
-/** Both counters include the children that have exited, such as rsync. */
+/**
+ * Both counters include the children that have exited, such as rsync. The written bytes are an upper bound: a kernel with
+ * large folios on ext4 counts each dirty folio in full, although it writes only the changed blocks.
+ */
 function readUsage(pid: number): Usage {
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8").replace(/^.*\) /s, "").split(" ");
   const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
@@ -31,6 +34,6 @@ export async function startMeter(host: string): Promise<(count: number) => strin
     const written = ((writtenBytes - before.writtenBytes) / count / 1e6).toFixed(1);
     const cpu = ((cpuSeconds - before.cpuSeconds) / count).toFixed(1);
     const peak = Math.round((readField(pid, "status", "VmHWM") * 1_024) / 1e6);
-    return `${written} MB written and ${cpu} CPU seconds per refresh, and at most ${peak} MB in skeind`;
+    return `up to ${written} MB written and ${cpu} CPU seconds per refresh, and at most ${peak} MB in skeind`;
   };
 }
