@@ -18,7 +18,9 @@ function readField(pid: number, file: string, name: string): number {
  * large folios on ext4 counts each dirty folio in full, although it writes only the changed blocks.
  */
 function readUsage(pid: number): Usage {
-  const fields = readFileSync(`/proc/${pid}/stat`, "utf8").replace(/^.*\) /s, "").split(" ");
+  const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
+    .replace(/^.*\) /s, "")
+    .split(" ");
   const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
   return { writtenBytes: readField(pid, "io", "write_bytes"), cpuSeconds: ticks / ticksPerSecond };
 }

@@ -74,7 +74,10 @@ async function measureCost(subject: string, name: string, ...labels: readonly st
   while (statuses.length < 2 + measuredRefreshes) {
     if (statuses.length === 2) meters = await startMeters();
     const last = statuses.at(-1)?.Copy?.CapturedAt;
-    const status = await untilStandby(name, ({ Copy, Error: error }) => Copy?.CapturedAt !== last || /max-pause/.test(error ?? ""));
+    const status = await untilStandby(
+      name,
+      ({ Copy, Error: error }) => Copy?.CapturedAt !== last || /max-pause/.test(error ?? ""),
+    );
     if (status.Copy?.CapturedAt === last) {
       const filters = ["--filter", "event=pause", "--since", since, "--until", `${Math.ceil(Date.now() / 1_000)}`];
       const pauses = (await engine("w1", "events", ...filters)).split("\n").filter(Boolean).length;
@@ -90,7 +93,9 @@ async function measureCost(subject: string, name: string, ...labels: readonly st
   const times = statuses.slice(1).map(({ Copy }) => Date.parse(Copy?.CapturedAt ?? ""));
   const gaps = times.slice(1).map((time, index) => Math.round((time - (times[index] ?? 0)) / 1_000));
   const pauseMs = Math.max(...statuses.map(({ PausedMs = 0 }) => PausedMs));
-  report(`${subject}: longest pause ${pauseMs} ms, intervals ${gaps.join(", ")} s, reported ${statuses.at(-1)?.IntervalSeconds} s`);
+  report(
+    `${subject}: longest pause ${pauseMs} ms, intervals ${gaps.join(", ")} s, reported ${statuses.at(-1)?.IntervalSeconds} s`,
+  );
   if (labels.includes("skein.standby.mode=live")) expect(pauseMs).toBe(0);
 }
 
@@ -187,7 +192,13 @@ for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => siz
     await installDisks("ext4", "16G");
     await create(name, ...postgresCommand);
     await query("w1", name, "select 1");
-    await execInService("w1", name, "sh", "-c", `(pgbench -i -q -I dtGp -s ${scale}; touch /tmp/ready) >/dev/null 2>&1 &`);
+    await execInService(
+      "w1",
+      name,
+      "sh",
+      "-c",
+      `(pgbench -i -q -I dtGp -s ${scale}; touch /tmp/ready) >/dev/null 2>&1 &`,
+    );
     const isFilled = async () => (await execInService("w1", name, "ls", "/tmp")).includes("ready");
     await until({ what: "the tables", timeoutMs: 1_800_000, everyMs: 1_000 }, isFilled);
     expect(await query("w1", name, "select count(*) from pgbench_branches")).toBe(`${scale}`);
@@ -204,69 +215,75 @@ if (sizes.includes("300k"))
     await docker("m1", "service", "rm", "uploads");
   });
 
-if (sizes.includes("100k") || sizes.includes("1GB")) describe.each(fileSystems)("on %s", (type) => {
-  beforeAll(() => installDisks(type, "8G"));
+if (sizes.includes("100k") || sizes.includes("1GB"))
+  describe.each(fileSystems)("on %s", (type) => {
+    beforeAll(() => installDisks(type, "8G"));
 
-  if (sizes.includes("100k")) test("copies 100,000 small files", async () => {
-    const name = `files-${type}`;
-    await createFiles(name, 100);
-    report(`${type}, small files: ${await measureFirstRefresh(name)}`);
-    report(`${type}, small files: next pause ${(await untilNextRefresh(name)).PausedMs} ms`);
-    await execInService("w1", name, "touch", "/tmp/idle");
-    await untilStandby(name, ({ PausedMs = 0 }) => PausedMs === 0);
-    const before = await readReceivedBytes("w2");
-    expect((await untilNextRefresh(name)).PausedMs ?? 0).toBe(0);
-    report(`${type}, small files: ${(await readReceivedBytes("w2")) - before} bytes received in an idle interval`);
-    await docker("m1", "service", "rm", name);
-  });
+    if (sizes.includes("100k"))
+      test("copies 100,000 small files", async () => {
+        const name = `files-${type}`;
+        await createFiles(name, 100);
+        report(`${type}, small files: ${await measureFirstRefresh(name)}`);
+        report(`${type}, small files: next pause ${(await untilNextRefresh(name)).PausedMs} ms`);
+        await execInService("w1", name, "touch", "/tmp/idle");
+        await untilStandby(name, ({ PausedMs = 0 }) => PausedMs === 0);
+        const before = await readReceivedBytes("w2");
+        expect((await untilNextRefresh(name)).PausedMs ?? 0).toBe(0);
+        report(`${type}, small files: ${(await readReceivedBytes("w2")) - before} bytes received in an idle interval`);
+        await docker("m1", "service", "rm", name);
+      });
 
-  if (!sizes.includes("1GB")) return;
+    if (!sizes.includes("1GB")) return;
 
-  test("fails a 1 GB database over", async () => {
-    const name = `pg-${type}`;
-    report(`${type}, database: first query ${await measurePlainStart(name)} ms after a plain start`);
-    await create(name, ...postgresCommand);
-    await query("w1", name, "select 1");
-    report(`${type}, database: ${await countTransactions(name)} without a standby`);
-    const startLoad = () => execInService("w1", name, "sh", "-c", loadScript);
-    await startLoad();
-    report(`${type}, database: ${await measureFirstRefresh(name)}`);
-    // On ext4, the next refresh is many minutes away.
-    if (type !== "ext4") {
-      await execInService("w1", name, "sh", "-c", "kill $(pidof pgbench)");
-      report(`${type}, database: ${await countTransactions(name)} with a standby`);
-      const { PausedMs, IntervalSeconds } = await untilStandby(name, () => true);
-      report(`${type}, database: last pause ${PausedMs} ms, interval ${IntervalSeconds} s`);
+    test("fails a 1 GB database over", async () => {
+      const name = `pg-${type}`;
+      report(`${type}, database: first query ${await measurePlainStart(name)} ms after a plain start`);
+      await create(name, ...postgresCommand);
+      await query("w1", name, "select 1");
+      report(`${type}, database: ${await countTransactions(name)} without a standby`);
+      const startLoad = () => execInService("w1", name, "sh", "-c", loadScript);
       await startLoad();
-    }
-    await disks[0]?.cutPower();
-    await untilStandby(name, ({ IsSourceLost }) => IsSourceLost);
-    const startedAt = Date.now();
-    const ms = await measureSwitch(name, "w2", "service failover --yes --quiet");
-    const path = `/skein/v1/services/${name}/failover`;
-    const { StartedAt, EndedAt = "" } = (await tryGetJson(lab.host("m1").skeinSocket, path, 5_000)) as ServiceFailover;
-    const switchSteps = `requested ${Date.parse(StartedAt) - startedAt}, installed ${Date.parse(EndedAt) - startedAt}`;
-    const startSteps = await describeStart("w2", await findContainer("w2", name), startedAt);
-    report(`steps of the failover in ms: ${switchSteps}, ${startSteps}`);
-    report(`${type}, database: first query ${ms} ms after the failover command`);
-    if (type !== fileSystems[0]) await docker("m1", "service", "rm", name);
-  });
+      report(`${type}, database: ${await measureFirstRefresh(name)}`);
+      // On ext4, the next refresh is many minutes away.
+      if (type !== "ext4") {
+        await execInService("w1", name, "sh", "-c", "kill $(pidof pgbench)");
+        report(`${type}, database: ${await countTransactions(name)} with a standby`);
+        const { PausedMs, IntervalSeconds } = await untilStandby(name, () => true);
+        report(`${type}, database: last pause ${PausedMs} ms, interval ${IntervalSeconds} s`);
+        await startLoad();
+      }
+      await disks[0]?.cutPower();
+      await untilStandby(name, ({ IsSourceLost }) => IsSourceLost);
+      const startedAt = Date.now();
+      const ms = await measureSwitch(name, "w2", "service failover --yes --quiet");
+      const path = `/skein/v1/services/${name}/failover`;
+      const { StartedAt, EndedAt = "" } = (await tryGetJson(
+        lab.host("m1").skeinSocket,
+        path,
+        5_000,
+      )) as ServiceFailover;
+      const switchSteps = `requested ${Date.parse(StartedAt) - startedAt}, installed ${Date.parse(EndedAt) - startedAt}`;
+      const startSteps = await describeStart("w2", await findContainer("w2", name), startedAt);
+      report(`steps of the failover in ms: ${switchSteps}, ${startSteps}`);
+      report(`${type}, database: first query ${ms} ms after the failover command`);
+      if (type !== fileSystems[0]) await docker("m1", "service", "rm", name);
+    });
 
-  if (type !== fileSystems[0]) return;
+    if (type !== fileSystems[0]) return;
 
-  test("recovers that database from a backup", async () => {
-    const [name, directory] = [`pg-${type}`, `${lab.host("client").stateDirectory}/backups`];
-    mkdirSync(directory);
-    await skein("m1", "backup", "target", "add", "local", directory);
-    const labels = "--label-rm skein.standby --label-rm skein.standby.max-pause --label-add skein.backup.to=local";
-    await docker("m1", ...`service update -d ${labels} ${name}`.split(" "));
-    await skein("m1", "backup", "run", "--quiet", name);
-    await docker("m1", "node", "update", "--availability", "active", "m1");
-    await disks[1]?.cutPower();
-    await eventually("the loss of w2", async () => /w2 +Down/.test(await docker("m1", "node", "ls")));
-    const ms = await measureSwitch(name, "m1", "service recover --from-backup --yes --node m1");
-    report(`${type}, database: first query ${ms} ms after the recovery command`);
-    await docker("m1", "service", "rm", name);
-    await docker("m1", "node", "update", "--availability", "pause", "m1");
+    test("recovers that database from a backup", async () => {
+      const [name, directory] = [`pg-${type}`, `${lab.host("client").stateDirectory}/backups`];
+      mkdirSync(directory);
+      await skein("m1", "backup", "target", "add", "local", directory);
+      const labels = "--label-rm skein.standby --label-rm skein.standby.max-pause --label-add skein.backup.to=local";
+      await docker("m1", ...`service update -d ${labels} ${name}`.split(" "));
+      await skein("m1", "backup", "run", "--quiet", name);
+      await docker("m1", "node", "update", "--availability", "active", "m1");
+      await disks[1]?.cutPower();
+      await eventually("the loss of w2", async () => /w2 +Down/.test(await docker("m1", "node", "ls")));
+      const ms = await measureSwitch(name, "m1", "service recover --from-backup --yes --node m1");
+      report(`${type}, database: first query ${ms} ms after the recovery command`);
+      await docker("m1", "service", "rm", name);
+      await docker("m1", "node", "update", "--availability", "pause", "m1");
+    });
   });
-});

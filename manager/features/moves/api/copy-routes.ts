@@ -19,9 +19,9 @@ import { parseStrictBoolean } from "../../../api/http/query.ts";
 import { parseExistingCopy, parseForgetVolume, parseUseVolume } from "../../../api/routes/skein/cluster-volume.ts";
 import { requireRole } from "../../../authz/rbac/routes.ts";
 import { createRemovalError, requireRemovableCopy } from "../../../volume/removal.ts";
-import { findExportedCopy } from "../copies/standby-export.ts";
 import type { CopyChange, RemoveVolume } from "../copies/commands.ts";
 import { authorizeRevert, createRevertError, planRevert, type RevertVolume } from "../copies/revert.ts";
+import { findExportedCopy } from "../copies/standby-export.ts";
 
 export async function handleRemoval(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const command = parseRemoval(manager, call);
