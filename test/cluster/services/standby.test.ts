@@ -192,7 +192,11 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
   });
 
   test("repairs a copy that has lost a file, although the source has not changed", async () => {
-    await until("a refresh without a pause", async () => (await refresh()).PausedMs === 0);
+    // A refresh that follows an error stores its result twice, and has finished only once the error is gone.
+    await until("a finished refresh without a pause", async () => {
+      const { PausedMs, Error: error } = await refresh();
+      return PausedMs === 0 && error === undefined;
+    });
     fs.rmSync(await findInCopy("w2", "base/table"));
     // The second refresh reuses the damaged generation.
     for (const text of ["one", "uno"]) {
