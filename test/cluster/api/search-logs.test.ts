@@ -191,8 +191,11 @@ test("a deploy gives up on a crash loop, and prints the same error only once", a
   const creation = run(`service create --no-resolve-image --name loop ${flags} busybox:latest`);
   let outcome: Awaited<typeof creation> | undefined;
   void creation.then((result) => (outcome = result));
+  const crashed = new Set<string>();
   const { stderr, exitCode } = await until("the command to exit", async () => {
     const name = findContainer(worker, "loop");
+    // The managers wait a minute, in case the application only needs its database.
+    if (name !== undefined && !crashed.has(name) && crashed.add(name).size === 2) cluster.skipWallTime(60_000);
     if (name !== undefined) print(worker, "loop", ["connect ECONNREFUSED", 1]);
     if (name !== undefined) worker.engine.exit(name, 1);
     return outcome;

@@ -79,7 +79,11 @@ export class TestCluster {
   readonly #logs: string[] = [];
 
   #skippedMs = 0;
-  readonly #clock: Clock = { ...realClock, monotonic: () => realClock.monotonic() + this.#skippedMs };
+  #skippedWallMs = 0;
+  readonly #clock: Clock = {
+    now: () => realClock.now() + this.#skippedWallMs,
+    monotonic: () => realClock.monotonic() + this.#skippedMs,
+  };
 
   readonly #customize: Customize;
   readonly #options: ClusterOptions;
@@ -178,6 +182,11 @@ export class TestCluster {
   /** Advances the monotonic clock of all nodes, so that a test need not wait for a long grace period. */
   skipTime(ms: number): void {
     this.#skippedMs += ms;
+  }
+
+  /** Like `skipTime`, for a period that the managers measure with the times in their rows. */
+  skipWallTime(ms: number): void {
+    this.#skippedWallMs += ms;
   }
 
   /** Adds a marker line to the cluster's log. */

@@ -113,9 +113,9 @@ const flags: Readonly<Record<string, FlagCase>> = {
 };
 /**
  * These flags need no test case, because they select the operation under test, such as a join or a recovery. Every test
- * of an operation already checks the flag that selects it. `--token-stdin` has its own test.
+ * of an operation already checks the flag that selects it. `--token-stdin` and `--no-vote` have their own tests.
  */
-const pathFlags = ["force-new-cluster", "token", "token-stdin", "help"];
+const pathFlags = ["force-new-cluster", "token", "token-stdin", "no-vote", "help"];
 
 function run(cli: Cli, socket: string, args: readonly string[]): Promise<Outcome> {
   if (cli === "skein") return skein(args, { host: `unix://${socket}` });

@@ -15,7 +15,10 @@ beforeAll(async () => {
     vi.spyOn(engine, "start").mockImplementation(async (id) => {
       await start(id);
       const [name = ""] = [...engine.containers].find(([, container]) => container.id === id) ?? [];
-      if (engine.plans.get(name)?.spec.ContainerSpec.Env?.includes("CRASH=1")) engine.exit(name, 1);
+      if (engine.plans.get(name)?.spec.ContainerSpec.Env?.includes("CRASH=1") !== true) return;
+      // The managers wait a minute, in case the application only needs its database.
+      world.cluster.skipWallTime(20_000);
+      engine.exit(name, 1);
     });
   }
 }, 60_000);
