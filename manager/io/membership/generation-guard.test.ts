@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { managers } from "../../../proto/rpc.ts";
 import { Leader } from "../leader/leader.ts";
@@ -45,6 +46,6 @@ test.each([
   await started.promise;
   expect(startLeader).not.toHaveBeenCalled();
   result.resolve(newer);
-  await result.promise;
+  await setImmediate(); // Lets the promise callbacks run.
   expect(startLeader).toHaveBeenCalledTimes(starts);
 });
