@@ -49,7 +49,7 @@ export const failover = command({
 async function takeOver(context: Context, others: readonly ProbedManager[], yes: boolean | undefined): Promise<void> {
   const { api, terminal } = context;
   for (const { Hostname, Address, IsHostUp, IsOutdated } of others) {
-    if (!IsHostUp) terminal.printLine(escapeLine(`Manager ${Hostname} does not respond at ${Address}.`));
+    if (!IsHostUp && !IsOutdated) terminal.printLine(escapeLine(`Manager ${Hostname} does not respond at ${Address}.`));
     else if (IsOutdated) terminal.printLine(escapeLine(`Manager ${Hostname} has an older cluster state.`));
     else {
       const text = `the host of manager ${Hostname} is running, so its containers may still accept writes. If skeind there is only stopped or locked, start or unlock it instead, which loses no data`;

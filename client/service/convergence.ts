@@ -133,6 +133,8 @@ export function computeConvergence(input: {
   if (isStopped(service)) return computeStopProgress(service, input.tasks, nodes);
   const monitorNanos = service.Spec.UpdateConfig?.Monitor ?? defaultMonitorNanos;
   const rollout = target.restoredSlot === undefined ? input.service.RolloutStatus : undefined;
+  // No slot shows this reason, because every task runs.
+  const primaryNote = rollout?.Message?.startsWith("no task passes") === true ? rollout.Message : "";
   const isOneOfSeveral = Boolean(target.restoredSlot) && (service.Spec.Mode?.Replicated?.Replicas ?? 0) > 1;
   return {
     name: service.Spec.Name,
@@ -144,7 +146,7 @@ export function computeConvergence(input: {
       evaluateUpdate(service, target) ??
       (rollout === undefined ? evaluateSlots(service, slots, running >= desired) : toStatus(rollout)),
     ...(rollout && { rollout }),
-    note: isOneOfSeveral ? `replica ${target.restoredSlot} only` : getUpdateMessage(service),
+    note: isOneOfSeveral ? `replica ${target.restoredSlot} only` : getUpdateMessage(service) || primaryNote,
     monitorMs: isJob(service) ? 0 : monitorNanos / 1e6,
     ...((phase === "release_running" || phase === "canary_observing") && { hasOwnTimeout: true }),
     ...(phase !== undefined && { isHeld: true }),

@@ -182,7 +182,7 @@ function describeRemovedMembers(spec: ServiceSpec, before: ServiceSpec | undefin
   )
     return [];
   return [
-    `service ${spec.Name} keeps only ${to} of its ${from} members, which is no majority, so it may stop accepting writes: remove the other members in the application first`,
+    `service ${spec.Name} keeps only ${to} of its ${from} members, which is no majority, so it may stop accepting writes: scale it back to ${from}, and remove the other members in the application first`,
   ];
 }
 

@@ -1,7 +1,7 @@
 import { copyFile, rename, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { syncDirectory } from "../../base/io/durable-directory.ts";
-import { DamagedError, LogOutdatedError } from "../../raft/io/errors.ts";
+import type { DamagedError } from "../../raft/io/errors.ts";
 import { getStatePaths } from "../state/identity.ts";
 
 /*
@@ -12,9 +12,11 @@ import { getStatePaths } from "../state/identity.ts";
 
 /** Returns undefined if the error has another cause. */
 export function describeUnusableLog(error: unknown): string | undefined {
-  if (error instanceof LogOutdatedError)
+  // Compare the stable codes instead of the classes, because a worker must not load raft-ts.
+  const { code, file, offset } = (error ?? {}) as Partial<DamagedError>;
+  if (code === "LOG_OUTDATED")
     return "its Raft log is older than what it has acknowledged, probably because its disk was restored from a snapshot";
-  return error instanceof DamagedError ? `its Raft log is corrupt (${error.file}, byte ${error.offset})` : undefined;
+  return code === "DAMAGED" ? `its Raft log is corrupt (${file}, byte ${offset})` : undefined;
 }
 
 export function formatRejoinMessage(cause: string): string {

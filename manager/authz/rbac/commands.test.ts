@@ -135,6 +135,12 @@ describe("a caller limited to one stack", () => {
   const mounted = (Source: string, Labels = {}) =>
     withContainer({ Mounts: [{ Type: "volume", Source, Target: "/data", VolumeOptions: { Labels } }] });
 
+  test("allows a volume that is named after the service, unless that name can lead into another stack", () => {
+    expect(create(shopDeployer, mounted("{{.Service.Name}}-{{.Task.Slot}}"))).not.toThrow();
+    const spec = { ...mounted('{{.Service.Name}}{{"dmin_data"}}'), Name: "shop_a" };
+    expect(create(shopDeployer, spec)).toThrow("permission to use volume");
+  });
+
   test.each<[string, ServiceSpec]>([
     ["permission to put service shop_web outside stack shop", { ...withContainer({}), Labels: {} }],
     ["permission to put service shop_web outside stack shop", { ...withContainer({}), Labels: otherStackLabels }],

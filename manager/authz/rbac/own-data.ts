@@ -37,7 +37,9 @@ export function requireOwnData(caller: Caller, service: Service, volumes: readon
   // Such a preview cannot mount its parent's volumes, but it receives their backups.
   const parents = preview?.parentData !== undefined && caller.stacks.includes(preview.parent) ? [preview.parent] : [];
   const owners = [getStackName(service.spec.Labels), ...parents];
-  const otherStackVolume = volumes.find((source) => !owners.some((stack) => isOwnVolume(stack, source, stacks)));
+  const otherStackVolume = volumes.find(
+    (source) => !owners.some((stack) => isOwnVolume(stack, source, stacks, service.spec.Name)),
+  );
   if (otherStackVolume !== undefined)
     throw permissionError(
       caller,
@@ -74,7 +76,7 @@ export function requireMovableVolumes(caller: Caller, service: Service, { all, v
     const isInGrantedStack =
       copies.length > 0
         ? copies.every(({ id }) => visible.volume(id) !== undefined)
-        : isOwnVolume(getStackName(service.spec.Labels), source, stacks);
+        : isOwnVolume(getStackName(service.spec.Labels), source, stacks, service.spec.Name);
     if (!isInGrantedStack)
       throw permissionError(caller, `permission to move volume ${source}, which is not in the granted stacks`);
   }

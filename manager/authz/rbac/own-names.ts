@@ -50,10 +50,10 @@ function getStack(kind: string, labels: Labels): string {
 
 /**
  * Whether the volume name belongs to the stack. A template can expand to anything, so only the text before the first
- * template is used to identify the stack.
+ * template is used to identify the stack. The exception is a leading `{{.Service.Name}}`, whose value is known.
  */
-export function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>): boolean {
-  const [before = "", ...templates] = source.split("{{");
+export function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>, serviceName: string): boolean {
+  const [before = "", ...templates] = source.replace(/^\{\{ *\.Service\.Name *\}\}/, () => serviceName).split("{{");
   // Ignore trailing whitespace, because a template that starts with "{{- " removes the whitespace before it.
   const literalPrefix = before.trimEnd();
   if (!isNamedAfter(stack, literalPrefix, stacks)) return false;

@@ -258,7 +258,7 @@ function rejectOtherStackResources(caller: Caller, spec: ServiceSpec, rows: Spec
   for (const { Type, Source = "", VolumeOptions } of Mounts) {
     if (Type !== "volume") continue;
     requireOwnStackLabel(caller, "a volume", VolumeOptions?.Labels ?? {});
-    if (Source === "" || isOwnVolume(stack, Source, stacks)) continue;
+    if (Source === "" || isOwnVolume(stack, Source, stacks, spec.Name)) continue;
     throw permissionError(caller, `permission to use volume ${Source}: name it "${stack}_…"`);
   }
   requireOwnAliases(caller, spec, rows);
