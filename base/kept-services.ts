@@ -7,6 +7,8 @@ export interface KeptService {
   readonly Data: readonly string[];
   /** The volumes and host paths that the service has in the rollback's target. */
   readonly PreviousData: readonly string[];
+  /** Set if the service had another name in the rollback's target. The service with that name was not restored. */
+  readonly PreviousName?: string;
 }
 
 interface Revision {
@@ -25,15 +27,25 @@ export function describeKeptServices(stack: string, to: number, kept: readonly K
   const states = kept.map(({ Name, Reason, Data, PreviousData }) => {
     if (Reason === "image")
       return `Service ${Name} keeps its new image, because the previous image may be unable to read the data in ${Data.join(", ")}.`;
+    if (PreviousData.length === 0)
+      return `Service ${Name} keeps the version of the failed deploy, because the previous version does not mount ${Data.join(", ")}.`;
     const left = PreviousData.filter((source) => !Data.includes(source));
     const previous = left.length === 0 ? "" : ` Its previous data is in ${left.join(", ")}, and was not copied.`;
     return `Service ${Name} now keeps its data in ${Data.join(", ")}.${previous}`;
   });
+  const renames = kept.flatMap(({ Name, PreviousName }) =>
+    PreviousName === undefined
+      ? []
+      : `Service ${PreviousName} was not restored, because ${Name} has its data. Services that connect to ${PreviousName} by name cannot reach it.`,
+  );
+  const hasPreviousData = kept.every(({ Data, PreviousData }) => PreviousData.some((source) => !Data.includes(source)));
   const command = `skein stack rollback --to ${to} ${stack}`;
   const advice = kept.some(({ Reason }) => Reason === "image")
     ? `Fix the cause, and deploy again. Only if the previous image can read the data, run: ${command}`
-    : `To return to the previous data, run: ${command}`;
-  return kept.length === 0 ? [] : [...states, advice];
+    : hasPreviousData
+      ? `To return to the previous data, run: ${command}`
+      : `Fix the cause, and deploy again. To restore the previous version without the new mounts, run: ${command}`;
+  return kept.length === 0 ? [] : [...states, ...renames, advice];
 }
 
 /** Returns a number that revisions with the same version share. A rollback that has kept services is a version of its own. */

@@ -220,6 +220,26 @@ test("pauses at a canary, and prints an abort that restores the whole stack", as
   expect(["api", "web", "worker"].map(getImage)).toEqual(["api:1", "web:1", "worker:1"]);
 });
 
+test.each([
+  ["db:2", "data"],
+  ["db:1", "other"],
+])("prints an abort of only the canary when the database has changed to %s on volume %s", async (image, volume) => {
+  const deployWith = (version: number, db: object) => {
+    const web = { image: `web:${version}`, depends_on: ["db"], "x-skein": { canary: 1 } };
+    const file = { services: { db, web }, volumes: { data: {}, other: {} } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+    return run("stack deploy --resolve-image=never --atomic --yes shop");
+  };
+  await deployWith(1, { image: "db:1", volumes: ["data:/data"] });
+  const { stdout } = await deployWith(2, { image, volumes: [`${volume}:/data`] });
+  expect(stdout).toContain('"skein stack rollback shop" would also return shop_db to the previous image or volume');
+  expect((await run(/To abort, run: +skein (.*)/.exec(stdout)?.[1] ?? "")).exitCode).toBe(0);
+  expect(["db", "web"].map(getImage)).toEqual([image, "web:1"]);
+  expect(cluster.world.state.serviceByName("shop_db")?.spec.TaskTemplate.ContainerSpec.Mounts).toMatchObject([
+    { Source: `shop_${volume}` },
+  ]);
+});
+
 test("does not count the old tasks of an update as missing", async () => {
   await deploy(1);
   const { outcome } = await startStuckDeploy(2, "--timeout=2s");

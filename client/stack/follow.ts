@@ -2,8 +2,9 @@ import { describeKeptServices, formatExceptions, getVersion } from "../../base/k
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
 import { ApiError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
-import { describePromotion, getTimeoutMs, printTaskWarnings, reportKeptImages } from "../service/wait.ts";
+import { getTimeoutMs, printTaskWarnings, reportKeptImages } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";
+import { describeCanaryPause } from "./canary-pause.ts";
 import { describePending, printFailureCause } from "./failure-report.ts";
 import type { RevisionOptions } from "./request.ts";
 import { formatResultTable } from "./result-table.ts";
@@ -68,7 +69,7 @@ export async function followRevision(
       requested.map(({ Name }) => Name),
     ),
   );
-  if (revision !== undefined) printNextSteps(context, subject, revision);
+  if (revision !== undefined) await printNextSteps(context, subject, revision);
   return exitCode;
 }
 
@@ -85,24 +86,17 @@ export async function followResumedRevision(context: ClientContext, subject: Sub
   terminal.print(await formatResult(context, subject, revision));
   const isTimedOut = revision.State === "deploying";
   if (isTimedOut) terminal.warn(`not converged after ${getTimeoutMs(options) / 1_000}s\n`);
-  printNextSteps(context, subject, revision);
+  await printNextSteps(context, subject, revision);
   return isTimedOut ? 1 : 0;
 }
 
-function printNextSteps(
-  { terminal }: ClientContext,
+async function printNextSteps(
+  { api, terminal }: ClientContext,
   { stack, options }: Subject,
   revision: StackRevisionDetails,
-): void {
+): Promise<void> {
   if (revision.State === "deploying" && options.quiet !== true) terminal.print(describeContinuation(stack, revision));
-  const held = revision.State === "paused" ? revision.Services.filter(({ State }) => State === "held") : [];
-  if (held.length > 0)
-    terminal.print(
-      describePromotion(
-        held.map(({ Name }) => Name),
-        `skein stack rollback ${stack}`,
-      ),
-    );
+  if (revision.State === "paused") terminal.print(await describeCanaryPause(api, stack, revision));
 }
 
 function hasFailed({ State }: StackRevisionDetails): boolean {

@@ -94,6 +94,15 @@ describe("a service with data", () => {
     const file = { pg: `image=db:2 ${data}`, web: `after=pg image=web:2 ${failing}` };
     expect(await failAtomically(file, { Prune: true })).toContain("shop_pg, and does not restore shop_db");
     expect(cluster.runningImages).toEqual(["db:2", "web:1"]);
+    expect((await cluster.admin.rollBack()).Notes?.[0]).toContain("Service shop_db was not restored, because shop_pg");
+  });
+
+  test("gets no advice about previous data when the failed deploy has added its first volume", async () => {
+    await cluster.deploy({ db: "", web: "" });
+    await failAtomically({ db: data, web: `after=db image=web:2 ${failing}` });
+    const [note] = (await cluster.admin.rollBack()).Notes ?? [];
+    expect(note).toMatch(/shop_db keeps the version of the failed deploy.* Fix the cause, and deploy again/);
+    expect(note).not.toContain("previous data");
   });
 });
 

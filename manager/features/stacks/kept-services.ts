@@ -28,6 +28,14 @@ export function listKeptServices(view: View, rollback: Deploy, deploys: readonly
     const Reason = older && findDataRisk(spec, older);
     return older === undefined || Reason === undefined
       ? []
-      : [{ Name, Reason, Data, PreviousData: listDataSources(older) }];
+      : [
+          {
+            Name,
+            Reason,
+            Data,
+            PreviousData: listDataSources(older),
+            ...(older.Name !== Name && { PreviousName: older.Name }),
+          },
+        ];
   });
 }

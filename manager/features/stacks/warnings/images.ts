@@ -1,8 +1,13 @@
+import type { View } from "../../../../model/cluster/view.ts";
+import { getUpdateFailure } from "../../../../model/compat/services.ts";
+import { needsImageStore } from "../../../../model/image/lookup.ts";
 import { isUnpinnedFormOf } from "../../../../model/service/canonical-spec.ts";
 import { listRevisions } from "../../../../model/service/revision.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { listDataSources } from "../../../../model/stack/spec.ts";
+import { isRunning } from "../../../../model/task/task.ts";
+import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { getSpec, hasSucceeded, listDeploys, listWrittenNames } from "../history.ts";
 import type { Transition } from "./transition.ts";
 
@@ -20,6 +25,7 @@ export function listDowngrades(transition: Transition): readonly string[] {
     if (current === undefined || listShared(current).length === 0) return [];
     const [from, to] = [getImage(current.spec), getImage(after.spec)];
     if (isSameImage(from, to)) return [];
+    if ([current, after].every(({ spec }) => hasOnlyOwnFiles(transition.before, spec, listShared(current)))) return [];
     history ??= indexVersions(transition);
     const versions = [
       ...[...new Set([name, current.spec.Name])].flatMap((each) => history?.get(each) ?? []),
@@ -31,11 +37,36 @@ export function listDowngrades(transition: Transition): readonly string[] {
       .map(({ spec }) => getImage(spec))
       .find((image) => isSameImage(image, from) || isSameImage(image, to));
     if (first === undefined || isSameImage(first, from)) return [];
+    // A task can convert the data and then crash, so only its log shows whether the older image is safe.
+    const advice = hasFailedToRun(transition.before, current)
+      ? `the update to ${shorten(from)} has failed, so the rollback is safe if that image never started. To check whether it has converted the data, run: skein service logs ${current.spec.Name}`
+      : `if ${shorten(from)} has converted that data, keep the newer image, or restore a backup`;
     return [
-      `service ${name} returns to the older image ${shorten(to)}, which may be unable to read the data in ${listShared(current).join(", ")}: ` +
-        `if ${shorten(from)} has converted that data, keep the newer image, or restore a backup`,
+      `service ${name} returns to the older image ${shorten(to)}, which may be unable to read the data in ${listShared(current).join(", ")}: ${advice}`,
     ];
   });
+}
+
+/** An image that was built or pushed is usually the user's application, whose volumes hold plain files such as uploads. */
+function hasOnlyOwnFiles(view: View, spec: ServiceSpec, sources: readonly string[]): boolean {
+  const { TaskTemplate, Labels } = spec;
+  const mounts = (TaskTemplate.ContainerSpec.Mounts ?? []).filter(({ Source = "" }) => sources.includes(Source));
+  return (
+    needsImageStore(view, { spec: TaskTemplate, serviceLabels: Labels }) &&
+    !mounts.some((mount) => isDatabaseDirectory(spec, mount))
+  );
+}
+
+/** Whether the update that introduced the service's image has failed, and no task runs that image. */
+function hasFailedToRun(view: View, service: ConfiguredService): boolean {
+  const image = getImage(service.spec);
+  return (
+    getUpdateFailure(service) !== undefined &&
+    listRevisions(service).every(({ spec, failure }) => failure !== undefined || !isSameImage(getImage(spec), image)) &&
+    ![...view.tasksOfService(service.id)].some(
+      (task) => isRunning(task) && isSameImage(task.spec.ContainerSpec.Image, image),
+    )
+  );
 }
 
 interface Version {

@@ -1,8 +1,11 @@
 import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { StackDeployRequest, StackDeployResponse, StackRevisionSpecs } from "../../../../model/stack/api.ts";
+import { createDraft } from "../../../store/draft.ts";
 import { deployer, StackClient, type StackFile } from "../test/client.ts";
 import { StackCluster } from "../test/cluster.ts";
+import { listDowngrades } from "./images.ts";
+import { compareStates } from "./transition.ts";
 
 let cluster: StackCluster;
 beforeEach(() => {
@@ -155,6 +158,35 @@ describe("an older image", () => {
     await cluster.deploy({ db: db(7), web: "" });
     for (let tag = 2; tag < 13; tag += 1) await cluster.deploy({ db: db(8), web: `image=web:${tag}` });
     expect(await preview({ db: db(7), web: "" })).toEqual(downgrade);
+  });
+
+  test.each([
+    ["uploads of a pushed image", "volume=data:/uploads", {}, 0],
+    ["a database directory of a pushed image", pg("data"), {}, 1],
+    ["any volume of an image that is cached from a registry", "volume=data:/uploads", { source: "app" }, 1],
+  ])("on %s gets a warning only if it may be a database", async (_, mount, origin, count) => {
+    const digests = ["1", "2"].map((digit) => `sha256:${digit.repeat(64)}`);
+    const specs = [];
+    for (const digest of digests) {
+      await cluster.deploy({ web: `image=app@${digest} ${mount}` });
+      specs.push(cluster.getService("web").spec);
+    }
+    const [before, service] = [createDraft(cluster.world.state), cluster.getService("web")];
+    const owners = [{ stack: "shop", tags: [], at: cluster.world.now, ...origin }];
+    const content = { mediaType: "", blobs: [], platforms: [], targets: [], holders: [] };
+    for (const id of digests) before.put("image", { id, meta: service.meta, owners, ...content });
+    const after = createDraft(before);
+    after.put("service", { ...service, spec: specs[0] ?? service.spec });
+    expect(listDowngrades(compareStates("shop", before, after))).toHaveLength(count);
+  });
+
+  test("is called safe if the newer image never started, when the update to that image has failed", async () => {
+    for (const tag of ["7", "missing"]) await cluster.deploy({ db: `image=db:${tag} ${pg("data")}` });
+    expect((await rollBack()).Warnings).toEqual([
+      expect.stringMatching(
+        /db:missing has failed, so the rollback is safe if that image never started.*logs shop_db$/,
+      ),
+    ]);
   });
 
   test("gets no warning without a writable volume", async () => {
