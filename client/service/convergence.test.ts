@@ -181,3 +181,15 @@ test("does not show why an earlier task of the slot was waiting", () => {
   const input = { target: { id: "s" }, service: service({ Replicated: { Replicas: 1 } }), tasks, nodes };
   expect(computeConvergence(input).slots).toMatchObject([{ error: "" }]);
 });
+
+test("omits the earlier crash of a running replica while canary tasks start", () => {
+  const tasks = ["1 shutdown failed old", "1 running running", "2 shutdown failed current", "2 ready ready"].map(task);
+  const UpdateStatus = { State: "updating", Phase: "canary_observing", StartedAt: "", Message: "" } as const;
+  const { slots } = computeConvergence({
+    target: { id: "s" },
+    service: { ...service(two), UpdateStatus },
+    tasks,
+    nodes,
+  });
+  expect(slots.map(({ error }) => error)).toEqual(["", "current"]);
+});

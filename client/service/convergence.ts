@@ -141,7 +141,8 @@ export function computeConvergence(input: {
     running,
     desired,
     targetState: isJob(service) ? "complete" : isReplacingTasks(service) ? "updated" : "running",
-    slots,
+    // The replicas still run the previous spec, so their earlier crashes would be mistaken for failures of the update.
+    slots: phase === undefined ? slots : slots.map((slot) => (slot.isRunning ? { ...slot, error: "" } : slot)),
     status:
       evaluateUpdate(service, target) ??
       (rollout === undefined ? evaluateSlots(service, slots, running >= desired) : toStatus(rollout)),
