@@ -1,3 +1,4 @@
+import { badRequest } from "../../base/error.ts";
 import type { ServiceId } from "../../base/id.ts";
 import type * as answer from "../../model/api/responses.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
@@ -73,4 +74,10 @@ export function respondWithWarnings({ warnings }: CommandResult): ApiResponse {
 /** `Warnings` is always an array. */
 export function respondWithWarningList({ warnings }: CommandResult): ApiResponse {
   return json(200, { Warnings: warnings });
+}
+
+export function parseRevision({ query }: Call): number {
+  const to = query.get("to") ?? "";
+  if (!/^[1-9]\d{0,8}$/.test(to)) throw badRequest(`invalid revision '${to}'`);
+  return Number(to);
 }

@@ -187,3 +187,10 @@ export interface StackServiceStatus {
   /** The stack revisions that the service runs now: none if its tasks have failed, several during an update, and 0 for a spec from no kept revision. */
   readonly Runs: readonly number[];
 }
+
+/** The response of `GET /skein/v1/services/{id}/rollback`. */
+export interface ServiceRollbackPreview {
+  readonly Warnings: readonly string[];
+  /** The warnings that a user on a terminal must confirm. */
+  readonly Confirmations: readonly string[];
+}

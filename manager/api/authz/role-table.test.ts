@@ -61,7 +61,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/services/{}/failover
     POST /skein/v1/services/{}/promote   POST /skein/v1/services/{}/port-forward
     POST /skein/v1/services/{}/run   POST /skein/v1/runs/{}/attach   DELETE /skein/v1/runs/{}
-    POST /skein/v1/services/{}/dismiss   GET /skein/v1/host-path
+    POST /skein/v1/services/{}/dismiss   GET /skein/v1/host-path  GET /skein/v1/services/{}/rollback
     POST /skein/v1/services/{}/rollback  POST /skein/v1/services/{}/rebalance`,
   admin: `
     POST /swarm/init       POST /swarm/join          POST /swarm/leave       POST /swarm/update

@@ -1,7 +1,6 @@
-import { badRequest } from "../../../base/error.ts";
-import type { Call } from "../../api/call.ts";
 import {
   createActionRoute,
+  parseRevision,
   parseServiceId,
   respondCreated,
   respondOk,
@@ -126,9 +125,3 @@ export const serviceCommands = {
     apply: () => done,
   },
 } satisfies Partial<CoreCommandTable>;
-
-function parseRevision({ query }: Call): number {
-  const to = query.get("to") ?? "";
-  if (!/^[1-9]\d{0,8}$/.test(to)) throw badRequest(`invalid revision '${to}'`);
-  return Number(to);
-}

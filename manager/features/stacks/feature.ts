@@ -10,6 +10,13 @@ export const stacks: Feature = {
     createRoute("revisions", "listRevisions"),
     createRoute("revisions/:number", "inspectRevision"),
     createRoute("revisions/:number/specs", "listSpecs"),
+    {
+      method: "GET",
+      path: "/skein/v1/services/:id/rollback",
+      role: "deploy",
+      handle: (manager, call) =>
+        import("./api/service-rollback-route.ts").then((route) => route.previewServiceRollback(manager, call)),
+    },
   ],
 };
 

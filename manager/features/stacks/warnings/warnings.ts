@@ -27,10 +27,9 @@ export function* listWarnings(
   unlisted: readonly string[],
   context: Context,
 ): Pausable<TransitionWarnings> {
-  const [data, downgrades] = [listAbandonedData(transition), listDowngrades(transition)];
+  const data = listDataWarnings(transition);
   const warnings = [
-    ...data.map(({ warning }) => warning),
-    ...downgrades,
+    ...data.warnings,
     ...(yield* listLostSettings(transition)),
     ...listRevertedSecrets(transition),
     ...(yield* listOverwrittenChanges(transition)),
@@ -46,8 +45,14 @@ export function* listWarnings(
           ),
     )),
   ];
+  return { warnings, confirmations: data.confirmations };
+}
+
+/** Returns the warnings about a switched or unmounted volume, and about an older image on newer data. */
+export function listDataWarnings(transition: Transition): TransitionWarnings {
+  const [data, downgrades] = [listAbandonedData(transition), listDowngrades(transition)];
   return {
-    warnings,
+    warnings: [...data.map(({ warning }) => warning), ...downgrades],
     confirmations: [...data.flatMap(({ warning, isSwitch }) => (isSwitch ? [warning] : [])), ...downgrades],
   };
 }
