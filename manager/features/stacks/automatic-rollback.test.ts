@@ -74,6 +74,14 @@ describe("a service with data", () => {
     expect(cluster.runningImages).toEqual(["db:1", "web:1"]);
   });
 
+  test("is kept if its container is still starting at the timeout", async () => {
+    await cluster.deploy({ db: data });
+    await cluster.admin.deploy({ db: `image=db:slow ${data}` }, { Atomic: true, TimeoutMs: 15_000 });
+    await cluster.wait(60);
+    expect(cluster.states.slice(0, 2)).toEqual(["succeeded", "failed"]);
+    expect(cluster.getService("db").spec.TaskTemplate.ContainerSpec.Image).toBe("db:slow");
+  });
+
   test("keeps an upgrade that recovered after its deploy had failed", async () => {
     const db = `image=db:2 ${data}`;
     await cluster.deploy({ db: data, web: "" });

@@ -252,7 +252,9 @@ test("closes the session during a long engine outage", async () => {
   engine.exit("web.1.t1", 137);
   harness.clock.passedMs = 20_000;
   await until("the final message", () => harness.leader.leaveReasons.length > 0);
-  expect(harness.leader.leaveReasons).toEqual(["the node cannot run tasks: the engine is unavailable"]);
+  expect(harness.leader.leaveReasons).toEqual([
+    expect.stringMatching(/^the node cannot run tasks: Docker Engine is unavailable/),
+  ]);
   expect([worker.leader(), harness.leader.sessions]).toEqual([undefined, 1]);
   harness.leader.reports.length = 0;
   engine.setUnavailable(false);
@@ -306,7 +308,9 @@ test("opens a session only once the engine is available", async () => {
   expect(worker.leader()).toBe(undefined);
   engine.setUnavailable(false);
   await harness.untilState("t1", "running");
-  expect(harness.leader.leaveReasons).toEqual(["the node cannot run tasks: the engine is unavailable"]);
+  expect(harness.leader.leaveReasons).toEqual([
+    expect.stringMatching(/^the node cannot run tasks: Docker Engine is unavailable/),
+  ]);
   expect(harness.leader.sessions).toBe(2);
 });
 

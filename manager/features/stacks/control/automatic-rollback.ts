@@ -159,7 +159,12 @@ function mayBeWorking(draft: Draft, service: ConfiguredService, failure: StackFa
   const hasStarted = listCurrentReplicas(draft, service).some(({ desiredState }) => desiredState === "running");
   if (health.kind === "running") return hasStarted && (failure?.Service !== spec.Name || failure.Cause !== "update");
   const isStarting = health.kind === "starting" && health.crash === undefined;
-  return isStarting && hasStarted && failure?.Service !== spec.Name && failure?.Cause !== "timeout";
+  if (!isStarting || !hasStarted) return false;
+  if (failure?.Cause !== "timeout") return failure?.Service !== spec.Name;
+  // A conversion can outlast the deploy's timeout. The start period of the health check limits it instead.
+  return listCurrentReplicas(draft, service).some(
+    ({ status }) => status.state === "starting" && status.containerId !== undefined && status.closedPorts === undefined,
+  );
 }
 
 /** Stores the specs, and returns the last success with these specs instead of its own. */

@@ -19,7 +19,7 @@ import { StackClient, type StackFile } from "./client.ts";
 
 /**
  * Runs the stack controller on one node in virtual time. An image's tag sets the behavior of its containers: `bad` exits,
- * `late` exits after 20 s, `missing` is rejected, and `hang` never starts. Jobs and release commands take 10 s, and
+ * `late` exits after 20 s, `missing` is rejected, `hang` never starts, and `slow` never becomes healthy. Jobs and release commands take 10 s, and
  * the command `false` fails.
  */
 export class StackCluster {
@@ -104,6 +104,7 @@ export class StackCluster {
           state,
           timestamp: this.world.now,
           message: state,
+          ...(task.spec.ContainerSpec.Image.endsWith(":slow") && state === "starting" && { containerId: task.id }),
           ...(state === "failed" && { exitCode: 1 }),
         },
       ];
@@ -119,6 +120,7 @@ export class StackCluster {
     const uptimeMs = this.world.now - (task.status.runningAt ?? this.world.now);
     if (!isDesiredAlive(task)) return "shutdown";
     if (task.desiredState === "ready") return "ready";
+    if (tag === "slow") return "starting";
     if (tag === "missing" || tag === "hang") return tag === "hang" ? "starting" : "rejected";
     if ((tag === "bad" && uptimeMs > 0) || (tag === "late" && uptimeMs >= 20_000)) return "failed";
     return task.desiredState === "complete" && uptimeMs >= 10_000 ? "complete" : "running";
