@@ -2,6 +2,7 @@ import type { Caller } from "../../../model/cluster/access.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { expandServiceName } from "../../../model/service/volume-name.ts";
 import { permissionError } from "./errors.ts";
 import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks } from "./stack-owner.ts";
 
@@ -53,7 +54,7 @@ function getStack(kind: string, labels: Labels): string {
  * template is used to identify the stack. The exception is a leading `{{.Service.Name}}`, whose value is known.
  */
 export function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>, serviceName: string): boolean {
-  const [before = "", ...templates] = source.replace(/^\{\{ *\.Service\.Name *\}\}/, () => serviceName).split("{{");
+  const [before = "", ...templates] = expandServiceName(source, serviceName).split("{{");
   // Ignore trailing whitespace, because a template that starts with "{{- " removes the whitespace before it.
   const literalPrefix = before.trimEnd();
   if (!isNamedAfter(stack, literalPrefix, stacks)) return false;

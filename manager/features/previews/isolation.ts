@@ -7,6 +7,7 @@ import { getStackName } from "../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { classifyMount } from "../../../model/service/mount-kind.ts";
 import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
+import { expandServiceName } from "../../../model/service/volume-name.ts";
 import { findPreview, type Preview } from "../../../model/stack/preview.ts";
 import { listSpecPrivileges } from "../../authz/rbac/privileges.ts";
 import { getOwner, ownerLabel } from "../../authz/rbac/stack-owner.ts";
@@ -68,7 +69,9 @@ export function listServiceProblems(subject: Subject, spec: ServiceSpec): readon
         ? `port ${PublishedPort} is fixed: set "ports: !reset []", or "ports: !override [${TargetPort}]" for a random port`
         : [],
     ),
-    ...(spec.TaskTemplate.ContainerSpec.Mounts ?? []).flatMap((mount) => findMountProblem(stack, mount) ?? []),
+    ...(spec.TaskTemplate.ContainerSpec.Mounts ?? []).flatMap(
+      (mount) => findMountProblem(stack, spec.Name, mount) ?? [],
+    ),
     ...listReferenceProblems(subject, spec),
     ...listPrivilegeProblems(subject, spec),
   ];
@@ -89,7 +92,7 @@ function listHostProblems({ view, stack, preview }: Subject, spec: ServiceSpec):
   });
 }
 
-function findMountProblem(stack: string, mount: Mount): string | undefined {
+function findMountProblem(stack: string, serviceName: string, mount: Mount): string | undefined {
   const { Type, Source = "", Target, ReadOnly, VolumeOptions } = mount;
   if (Type === "tmpfs" || Type === "image") return undefined;
   const replace = `mount a volume at ${Target} instead`;
@@ -104,7 +107,8 @@ function findMountProblem(stack: string, mount: Mount): string | undefined {
   const isTmpfs = classifyMount(mount) === "scratch" && !/bind|\{\{/.test(Options["o"] ?? "");
   if (!isLocal || (Object.keys(Options).length > 0 && !isTmpfs))
     return `volume ${Source || Target} keeps its data outside the preview: declare it under volumes as "!override {}"`;
-  const isOwn = Source.startsWith(`${stack}_`) && getStackName(VolumeOptions?.Labels) === stack;
+  const isOwn =
+    expandServiceName(Source, serviceName).startsWith(`${stack}_`) && getStackName(VolumeOptions?.Labels) === stack;
   return Source === "" || isOwn
     ? undefined
     : `volume ${Source} is external or has a fixed name: declare it under volumes as "!override {}"`;

@@ -1,6 +1,6 @@
 import type { Random } from "../../../raft/test/random.ts";
 
-export const previewNames = ["a", "a-b", "c"];
+const previewNames = ["a", "a-b", "c"];
 
 /**
  * Generates a history of the previews of the stack shop. `preview pr deploy a 7 60000` deploys version 7 for a minute:
