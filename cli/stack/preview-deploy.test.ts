@@ -126,6 +126,12 @@ describe("isolation", () => {
     expect(getSpec("shop--pr42_db")).toBeUndefined();
   });
 
+  test("accepts a volume that is named after its service", async () => {
+    writePreviewFile("", 'volumes: { data: { name: "{{.Service.Name}}-{{.Task.Slot}}" } }');
+    const { exitCode, stderr } = await deploy("--dry-run --preview pr42");
+    expect(exitCode, stderr).toBe(0);
+  });
+
   test("accepts the edits that its errors name", async () => {
     const route = `x-skein: { http: { host: "\${SKEIN_PREVIEW}.example.com", port: 80, tls: "off" } }`;
     write(

@@ -1,6 +1,5 @@
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { StackRevisionDetails, StackRevisionSpecs } from "../../model/stack/api.ts";
-import { listDataSources } from "../../model/stack/spec.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
 import { describePromotion } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";
@@ -49,4 +48,12 @@ async function listChangedDataServices(
 
 function toDataKey(spec: ServiceSpec): string {
   return JSON.stringify([spec.TaskTemplate.ContainerSpec.Image, listDataSources(spec).toSorted()]);
+}
+
+/** Counts more mounts as data than the managers do, such as a socket. That only selects the more careful advice. */
+function listDataSources({ TaskTemplate }: ServiceSpec): readonly string[] {
+  const { Mounts = [] } = TaskTemplate.ContainerSpec;
+  return Mounts.flatMap(({ Type, Source, ReadOnly }) =>
+    (Type === "volume" || Type === "bind") && Source && ReadOnly !== true ? [Source] : [],
+  );
 }
