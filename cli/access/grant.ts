@@ -47,10 +47,6 @@ export const grant = command({
       "Write a certificate directory for DOCKER_CERT_PATH",
     ],
     [
-      "ssh root@m1 skein access grant alice --role view --context - | docker context import skein -",
-      "Run this on alice's computer to grant access and import the Docker context",
-    ],
-    [
       "skein access grant ci --role deploy --stack shop --issuer github --claim repository=acme/shop --claim ref=refs/heads/main",
       "Let the workflows of one branch deploy without a stored token",
     ],
