@@ -170,3 +170,10 @@ test("warns when a set is scaled below its majority", () => {
   const warnings = [0, 1, 2].map((replicas) => getWriterWarnings(state, toSpec(replicas), state.serviceByName("pg")));
   expect(warnings).toEqual([[], [expect.stringContaining("keeps only 1 of its 3 members")], []]);
 });
+
+test("replaces a task from before the service became a set, although the set has no majority yet", () => {
+  run("create pg replicas=1 max=1 volume=single:/data", "work");
+  const single = [...script.world.state.tasks()].find(({ serviceName }) => serviceName === "pg");
+  run("update pg replicas=3 hostname=pg-{{.Task.Slot}} volume=pg-{{.Task.Slot}}:/data", "work", "wait 10000", "work");
+  expect(script.world.state.task(single.id)?.desiredState).not.toBe("running");
+});

@@ -1,4 +1,5 @@
 import type { View } from "../../../model/cluster/view.ts";
+import { minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isMember } from "../../../model/service/members.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
@@ -14,7 +15,10 @@ export class DisruptionBudget {
   #remaining: number;
   readonly #blockedSlots = new Set<SlotKey>();
 
-  constructor(left = Number.POSITIVE_INFINITY) {
+  readonly #isProtected: (task: Task) => boolean;
+
+  constructor(left = Number.POSITIVE_INFINITY, isProtected: (task: Task) => boolean = isAvailable) {
+    this.#isProtected = isProtected;
     this.isLimited = left !== Number.POSITIVE_INFINITY;
     this.#remaining = left;
   }
@@ -24,7 +28,7 @@ export class DisruptionBudget {
    * do not count against the budget.
    */
   take(tasks: readonly Task[]): boolean {
-    const count = tasks.filter(isAvailable).length;
+    const count = tasks.filter(this.#isProtected).length;
     if (count === 0) return true;
     if (count > this.#remaining) {
       for (const task of tasks) this.#blockedSlots.add(getSlot(task));
@@ -46,7 +50,7 @@ export class DisruptionBudget {
 
   /** Deducts tasks that stop regardless of the budget. */
   deduct(tasks: readonly Task[]): void {
-    this.#remaining -= tasks.filter(isAvailable).length;
+    this.#remaining -= tasks.filter(this.#isProtected).length;
   }
 
   /** The replica slots that have a task that could not be stopped because of the budget. */
@@ -66,9 +70,15 @@ export function createDisruptionBudget(
 ): DisruptionBudget {
   const { minAvailable } = getServiceSettings(spec);
   if (minAvailable === 0) return new DisruptionBudget();
+  if (!isMember(spec.TaskTemplate)) return new DisruptionBudget(count() - minAvailable);
+  // A task from before the service became a set is no part of the default majority, and may block a member's node.
+  const isProtected = (task: Task): boolean =>
+    isAvailable(task) && (isMember(task.spec) || minAvailableLabel in spec.Labels);
   // A new leader has no session with some nodes yet, and the previous leader's node has often failed.
-  const isInDoubt = (task: Task): boolean =>
-    isAvailable(task) && task.nodeId !== undefined && view.node(task.nodeId)?.status.state === "unknown";
-  const doubtful = isMember(spec.TaskTemplate) ? [...view.tasksOfService(id)].filter(isInDoubt).length : 0;
-  return new DisruptionBudget(count() - doubtful - minAvailable);
+  const isInDoubt = ({ nodeId }: Task): boolean =>
+    nodeId !== undefined && view.node(nodeId)?.status.state === "unknown";
+  const uncounted = [...view.tasksOfService(id)].filter(
+    (task) => isAvailable(task) && (!isProtected(task) || isInDoubt(task)),
+  );
+  return new DisruptionBudget(count() - uncounted.length - minAvailable, isProtected);
 }
