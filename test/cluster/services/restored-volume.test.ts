@@ -1,6 +1,6 @@
 import { cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { findProblems } from "../../../manager/api/overview/problem.ts";
@@ -132,9 +132,12 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
 
   test("is not outdated if a refresh fails after the source has stored its count", async () => {
     await create("shop");
-    vi.spyOn(StandbyTarget.prototype, "publish").mockRejectedValueOnce(new Error("power cut"));
+    // The services of earlier tests are refreshed too, so a single failure might hit one of them.
+    const publish = vi.spyOn(StandbyTarget.prototype, "publish").mockRejectedValue(new Error("power cut"));
+    onTestFinished(() => publish.mockRestore());
     writeFileSync(file("shop"), "monday, tuesday");
-    expect((await refresh("shop")).error).toContain("power cut");
+    await until("the failure", async () => (await refresh("shop")).error?.includes("power cut"));
+    publish.mockRestore();
     await write("shop", "monday, tuesday, wednesday");
     expect(readCopies("shop")).toContain("monday, tuesday, wednesday");
   });
