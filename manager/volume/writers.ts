@@ -170,7 +170,7 @@ export function getWriterWarnings(view: View, spec: ServiceSpec, service: Servic
     .concat(describeAddedReplicas(view, spec, before), describeRemovedMembers(spec, before));
 }
 
-/** The remaining members still count the removed ones, until the application is told otherwise. */
+/** The remaining members still count the removed ones, until they are also removed in the application. */
 function describeRemovedMembers(spec: ServiceSpec, before: ServiceSpec | undefined): readonly string[] {
   const [from, to] = [before, spec].map((each) => each?.Mode.Replicated?.Replicas ?? 0);
   if (

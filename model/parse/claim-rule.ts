@@ -46,7 +46,7 @@ export function isSecureUrl({ protocol, hostname }: URL): boolean {
 
 /*
  * The claims that identify a customer of a CI system. `actor` and `user_login` do not, because a user can start a
- * pipeline in a stranger's repository. `job_workflow_ref` does not, because any repository can call a public workflow.
+ * pipeline in another user's repository. `job_workflow_ref` does not, because any repository can call a public workflow.
  */
 const githubOwners = [
   "repository",
@@ -69,7 +69,7 @@ const ownersByPublicProvider: ReadonlyMap<string, readonly string[]> = new Map([
 const sharedClaims =
   /^(?:iss|aud|azp|exp|iat|nbf|nonce|acr|amr|typ|ver|auth_time|\w+_verified|locale|zoneinfo|(?:given_|family_|middle_|nick)?name)$/;
 
-/** Rejects a rule that strangers can satisfy with their own account at the issuer. */
+/** Rejects a rule that other users can satisfy with their own account at the issuer. */
 function requireOwner(rule: ClaimRule): ClaimRule {
   const names = Object.keys(rule.claims);
   const owners = rule.isPipeline ? listPipelineOwners(rule) : ownersByPublicProvider.get(new URL(rule.issuer).hostname);

@@ -9,7 +9,7 @@ export interface Case {
   readonly prepare?: (shop: Shop) => Promise<unknown>;
   /** Causes the event, and returns the servers that it takes out of service. Their own writers are not measured. */
   readonly inject: (shop: Shop, primary: string) => Promise<readonly string[]>;
-  /** Returns the servers to service, as their provider would. The measurement continues meanwhile. */
+  /** Returns the servers to service, as their provider would. The measurement includes this step. */
   readonly repair?: (shop: Shop, affected: readonly string[]) => Promise<unknown>;
 }
 

@@ -81,7 +81,7 @@ export class VolumeSnapshot {
     return copyMs + listingMs * (this.#needsFullComparison || hasHardLinks ? 1 + listingsPerComparison : 1);
   }
 
-  /** Makes the snapshot an exact copy. Nothing may write to the volume meanwhile. */
+  /** Makes the snapshot an exact copy. Nothing may write to the volume during this call. */
   async capture(paths: SnapshotPaths, signal: AbortSignal): Promise<CapturedListing> {
     // No entry counts as settled, because collecting the versions would lengthen the pause.
     const scan = await this.#compare(paths.volume, { isLive: false, settledBefore: Number.NEGATIVE_INFINITY, signal });

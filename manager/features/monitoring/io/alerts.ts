@@ -135,7 +135,7 @@ function hasEnded(view: View, currentIds: ReadonlySet<string>, { id, nodeId }: N
   return !currentIds.has(id) && !currentIds.has(`node-down/${nodeId}`) && !isAwaitingTasks(view, id);
 }
 
-/** Nobody is on call for a preview. The dashboard still shows its problems. */
+/** A preview sends no alerts. The dashboard still shows its problems. */
 function isPreview(view: View, { kind, id, name }: Problem["about"]): boolean {
   if (kind === "swarm") return view.stack(name)?.preview !== undefined;
   return kind === "service" && findPreview(view, view.service(asId(id))?.spec.Labels ?? {}) !== undefined;

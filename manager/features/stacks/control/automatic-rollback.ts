@@ -32,7 +32,7 @@ import { putRevision } from "./retention.ts";
 import { proposeRollback } from "./rollback.ts";
 
 /*
- * Nobody reviews an automatic rollback, so it must not harm what works. It returns to the state before the deploy, except
+ * No user reviews an automatic rollback, so it must not harm what works. It returns to the state before the deploy, except
  * that a service with data keeps a new image or volume with which it runs, because it may have converted its files.
  */
 

@@ -107,7 +107,7 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
     rollbackTo === undefined ? others.map(({ spec }) => spec.Name).filter((name) => !inactive.has(name)) : [];
   yield* rejectRenamedWriters(draft, specs, others);
   requireAuthServices(outcome, specs);
-  // Nobody can resolve a conflict for an automatic rollback, which therefore only warns.
+  // No user can resolve a conflict during an automatic rollback, which therefore only warns.
   if (proposal.isAutomatic !== true) yield* rejectRouteConflicts(transition, unlisted);
   const final = yield* listWarnings(transition, unlisted, actor.context);
   const confirmations = [...(proposal.confirmations ?? []), ...final.confirmations];

@@ -56,7 +56,7 @@ test("replaces a server that is lost for good, and loses no order", async () => 
     const status = await shop.sh("m1", `skein node inspect -f '{{.Status.State}}' ${lost}`).catch(() => "");
     return status === "down";
   });
-  // A second member must not stop meanwhile.
+  // A second member must not stop while this server is down.
   await shop.deploy("2", "--detach");
   await expect.poll(() => shop.sh("m1", "skein service explain shop_etcd"), { timeout: 60_000 }).toMatch(/majority/);
   await shop.sh("m1", `skein node demote ${lost}; skein node rm --force ${lost}`);
