@@ -24,6 +24,7 @@ import {
   servesTasks,
 } from "../../model/volume/copy-state.ts";
 import { getLastDecisionTime, type VolumeMark } from "../../model/volume/mark.ts";
+import { isOtherVolume } from "../../model/volume/volume-ids.ts";
 import { hasEarlierMark, markAsBehind, stopTasksIfOutdated } from "../operations/restored-copies.ts";
 import type { Draft } from "../store/draft.ts";
 import {
@@ -145,9 +146,8 @@ function classifyReport(
 }
 
 /** Whether a volume with needed data was deleted and created again, possibly without any report in between. */
-function wasRecreated(draft: Draft, before: Volume, { directoryId }: ReportedVolume): boolean {
-  const isOtherDirectory = directoryId !== undefined && (before.directoryId ?? directoryId) !== directoryId;
-  if (!isOtherDirectory || before.content !== "data") return false;
+function wasRecreated(draft: Draft, before: Volume, volume: ReportedVolume): boolean {
+  if (!isOtherVolume(before, volume) || before.content !== "data") return false;
   return !isBeingReplaced(draft, before) && isDataNeeded(draft, before);
 }
 

@@ -7,6 +7,7 @@ import { getCopyState, getRetirementTime, isOutdatedCopy } from "../../model/vol
 import { getDecisionTime, getLastDecisionTime } from "../../model/volume/mark.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import { findService, isKeptForUser, listStandbyCopies, type Standby } from "../../model/volume/standby.ts";
+import { isOtherVolume } from "../../model/volume/volume-ids.ts";
 import type { Draft } from "../store/draft.ts";
 import { findMountingTasks, isUsedByService } from "../volume/copies.ts";
 import { isBeingReplaced } from "../volume/recovery.ts";
@@ -49,11 +50,12 @@ export function listRequiredCounts(view: View, nodeId: NodeId, names: readonly s
 }
 
 /** Whether the node reports an earlier mark than before, and another copy has been written since that mark. */
-export function hasEarlierMark(view: View, before: Volume, { mark, directoryId, content }: ReportedVolume): boolean {
+export function hasEarlierMark(view: View, before: Volume, volume: ReportedVolume): boolean {
+  const { mark, content } = volume;
   // Until the node has reported the last decision, its reports may describe the volume that the decision has replaced.
   if (before.mark === undefined || before.mark.at !== before.decidedAt || content !== "data") return false;
   // The leader writes a damaged mark again.
-  if (mark === undefined ? directoryId === before.directoryId : mark.at >= before.mark.at) return false;
+  if (mark === undefined ? !isOtherVolume(before, volume) : mark.at >= before.mark.at) return false;
   if (!canFallBehind(view, before) || !isUsedByService(view, before)) return false;
   const since = mark?.at ?? 0;
   return (

@@ -18,6 +18,7 @@ import {
   mayBeMounted,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
+import { hasExpectedIds } from "../../model/volume/volume-ids.ts";
 import type { Draft } from "../store/draft.ts";
 import { inferUnreportedCopies } from "../volume/compat/unreported-copies.ts";
 import {
@@ -197,8 +198,7 @@ function recordLostSource(draft: Draft, before: Volume | undefined, after: Volum
     copy?.content === "data" && mayHoldLocalData(copy) && !isDeletedCopy(copy);
   const wasMoved = getOldCopy(after)?.expiry !== undefined;
   if (before === undefined || !hasCurrentData(before) || wasMoved) return;
-  const wasRecreated = before.directoryId !== undefined && before.directoryId !== after?.directoryId;
-  if (hasCurrentData(after) && !wasRecreated) return;
+  if (hasCurrentData(after) && hasExpectedIds(before, after)) return;
   for (const copy of [...draft.volumesNamed(before.name)]) {
     const from = findMoveSource(draft, copy);
     if (from === undefined || getReservation(copy)?.lostHost !== undefined) continue;

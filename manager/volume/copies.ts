@@ -21,6 +21,7 @@ import {
   getSuccessorHost,
   isDeletedCopy,
 } from "../../model/volume/copy-state.ts";
+import { getVolumeIds } from "../../model/volume/volume-ids.ts";
 
 /**
  * Whether the service's tasks are placed on the nodes that hold their volume data. False for a global service, which
@@ -216,10 +217,9 @@ export function getVolumeStoreBinding(
   const expectedVolumes = getVolumeNames(task, getTemplateNode(nodeId, view.node(nodeId))).map((name) => {
     const copy = view.volume(volumeId(nodeId, name));
     const hasData = copy?.content === "data" && attractsTasks(copy);
-    const directoryId = hasData ? copy.directoryId : undefined;
     const decidedAt = copy?.decidedAt ?? 0;
     const marked = hasData && copy.mark?.at === decidedAt && { markedAt: decidedAt };
-    return { name, hasData, decidedAt, ...(directoryId !== undefined && { directoryId }), ...marked };
+    return { name, hasData, decidedAt, ...(hasData && getVolumeIds(copy)), ...marked };
   });
   return { volumeStoreId: report.storeId, expectedVolumes };
 }

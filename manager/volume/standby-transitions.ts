@@ -28,8 +28,8 @@ export interface RefreshResult {
   /** Set if the target now has a newer copy. An error is still possible, such as a failed image pull. */
   readonly capturedAt?: Instant;
   readonly filledVolumes?: readonly string[];
-  readonly directoryTimes?: readonly number[];
-  readonly nestedTimes?: NonNullable<Standby["nestedTimes"]>;
+  readonly largeEntries?: NonNullable<Standby["largeEntries"]>;
+  readonly randomIds?: readonly string[];
   readonly directoryIds?: readonly string[];
   readonly refreshCounts?: readonly RefreshCount[];
   readonly error?: string;

@@ -176,7 +176,11 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
     case "abandon":
       return retire(copy, event);
     case "install": {
-      const installed = { ...omit(copy, ["isDeleted", "isUnmounted", "directoryId"]), ...event.fresh, meta: copy.meta };
+      const installed = {
+        ...omit(copy, ["isDeleted", "isUnmounted", "directoryId", "randomId"]),
+        ...event.fresh,
+        meta: copy.meta,
+      };
       // `isChosen` keeps the slot on this copy until a task has used it. The node may still report the volume as empty.
       return { ...select(view, installed, event), content: "data", isChosen: true };
     }
@@ -205,7 +209,7 @@ function withMoveEvent(copy: Volume, event: MoveEvent): Volume {
       return keep(copy, event);
     case "revert":
       // As after an installation, a report from before this entry may still arrive. The new mark causes a current report.
-      return { ...omit(copy, ["directoryId"]), decidedAt: event.decidedAt };
+      return { ...omit(copy, ["directoryId", "randomId"]), decidedAt: event.decidedAt };
     case "fail-revert":
       return copy.content === "data" && !isDeletedCopy(copy)
         ? { ...omit(copy, ["isChosen"]), isUnconfirmed: true }
@@ -253,7 +257,7 @@ function keep(copy: Volume, { lostHost, stoppedAt }: CopyEvent & { kind: "keep" 
 }
 
 function withReport(copy: Volume, { volume, isRefilled }: CopyEvent & { kind: "report" }): Volume {
-  const reported = { ...omit(copy, ["stack", "mark", "isDeleted", "isUnmounted"]), ...volume };
+  const reported = { ...omit(copy, ["stack", "mark", "isDeleted", "isUnmounted", "randomId"]), ...volume };
   if (volume.isUnmounted === true) return { ...reported, content: copy.content };
   return isRefilled === true ? { ...reported, isUnconfirmed: true } : reported;
 }

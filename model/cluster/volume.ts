@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { VolumeMark } from "../volume/mark.ts";
+import type { VolumeIds } from "../volume/volume-ids.ts";
 import type { Meta } from "./meta.ts";
 
 /**
@@ -79,7 +80,7 @@ export interface Volume extends ReportedVolume {
   readonly replaces?: readonly string[];
 }
 
-export interface ReportedVolume {
+export interface ReportedVolume extends VolumeIds {
   readonly name: string;
   readonly content: VolumeContent;
   /** The volume's stack label. */
@@ -89,12 +90,10 @@ export interface ReportedVolume {
   readonly isUnmounted?: boolean;
   /** True for a temporary volume of a move or a restore. */
   readonly isStaging?: boolean;
-  /** Changes when the volume is removed and created again, even between two reports. A copy of its directory keeps it. */
-  readonly directoryId?: string;
 }
 
-export type VolumeMetadata = Pick<ReportedVolume, "mark" | "directoryId">;
-export type VolumeIdentity = Pick<ReportedVolume, "name" | "directoryId">;
+export type VolumeMetadata = Pick<ReportedVolume, "mark" | keyof VolumeIds>;
+export type VolumeIdentity = Pick<ReportedVolume, "name" | keyof VolumeIds>;
 
 /**
  * `mounted`: the volume has no files yet, but a running container may write to it at any time. `remote`: the data is

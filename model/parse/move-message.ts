@@ -1,4 +1,5 @@
-import { type InspectedVolume, maxNestedDirectories } from "../volume/emptied-volumes.ts";
+import type { InspectedVolume } from "../volume/emptied-volumes.ts";
+import { type LargeEntry, maxEntryPathLength, maxLargeEntries } from "../volume/large-entries.ts";
 import type { RemovalOutcome } from "../volume/move.ts";
 import {
   initialMoveProgress,
@@ -6,15 +7,14 @@ import {
   type OutsideDataReport,
   type SourceReport,
 } from "../volume/move-protocol.ts";
-import type { DirectoryTimes } from "../volume/standby.ts";
 import { outsideDataList } from "./outside-data.ts";
 import { boundedString, choice, count, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* These functions validate the responses of nodes during a move. They throw BAD_REQUEST. */
 
-const directoryTimes = objectSchema<DirectoryTimes>(
-  { path: boundedString(1_024), firstCreatedAt: count, lastCreatedAt: count },
-  { defaults: { path: "", firstCreatedAt: 0, lastCreatedAt: 0 } },
+const largeEntry = objectSchema<LargeEntry>(
+  { path: boundedString(maxEntryPathLength), bytes: count, createdAt: count, isFile: flag },
+  { defaults: { path: "", bytes: 0, createdAt: 0 } },
 );
 
 export const inspectedVolumeFields = {
@@ -22,10 +22,8 @@ export const inspectedVolumeFields = {
   diskBytes: count,
   isEmpty: flag,
   directoryId: boundedString(255),
-  firstCreatedAt: count,
-  lastCreatedAt: count,
-  createdAt: count,
-  nested: list(directoryTimes, maxNestedDirectories),
+  randomId: boundedString(255),
+  entries: list(largeEntry, 2 * maxLargeEntries),
 } as const;
 
 export function parseSourceReport(json: unknown): SourceReport {

@@ -41,6 +41,7 @@ const volume = objectSchema<ReportedVolume>(
     isUnmounted: flag,
     isStaging: flag,
     directoryId: name,
+    randomId: name,
   },
   { defaults: { name: "", content: "data" } },
 );

@@ -63,8 +63,9 @@ export interface Task {
     readonly hasData: boolean;
     /** See `Volume.decidedAt`. */
     readonly decidedAt: Instant;
-    /** See `Volume.directoryId`. */
+    /** See `VolumeIds`. */
     readonly directoryId?: string;
+    readonly randomId?: string;
     /** The time of the mark that the node has reported for the last decision. */
     readonly markedAt?: Instant;
   }[];

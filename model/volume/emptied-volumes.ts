@@ -1,6 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
+import { getRecreatedShare, type LargeEntry, selectLargeEntries } from "./large-entries.ts";
 import { movedByLabel, type SourceReport } from "./move-protocol.ts";
-import { type DirectoryTimes, lastCopyRetentionMs, type Standby } from "./standby.ts";
+import { lastCopyRetentionMs, type Standby } from "./standby.ts";
+import { isOtherVolume, type VolumeIds } from "./volume-ids.ts";
 
 /*
  * A wiped data volume looks the same as a spool whose last job is done. Refreshes and moves therefore continue when one
@@ -8,23 +10,19 @@ import { type DirectoryTimes, lastCopyRetentionMs, type Standby } from "./standb
  */
 
 /** The signs by which the leader recognizes a wiped volume that has files again. Absent if unknown. */
-export interface VolumeOrigin {
-  /** See `ReportedVolume`. */
-  readonly directoryId?: string;
-  /** The earliest and the latest creation time of the top-level directories, on the node's clock. */
-  readonly firstCreatedAt?: number;
-  readonly lastCreatedAt?: number;
-  /** The same times for directories further down. */
-  readonly nested?: readonly DirectoryTimes[];
-  /** The creation time of the volume itself. It changes if the volume is copied to another disk. */
-  readonly createdAt?: number;
+export interface VolumeOrigin extends VolumeIds {
+  readonly entries?: readonly LargeEntry[];
 }
 
-export const maxNestedDirectories = 12;
-
-/** Returns a time after which neither the volume nor a top-level directory was created, or 0 if it has no directory. */
-export function getLatestCreation({ lastCreatedAt = 0, createdAt = 0 }: VolumeOrigin = {}): number {
-  return lastCreatedAt && Math.max(lastCreatedAt, createdAt);
+/** Returns the fields of a standby that describe the source of its new copy. */
+export function recordOrigins(
+  volumes: readonly (VolumeOrigin | undefined)[],
+): Required<Pick<Standby, "directoryIds" | "randomIds" | "largeEntries">> {
+  return {
+    directoryIds: volumes.map((volume) => volume?.directoryId ?? ""),
+    randomIds: volumes.map((volume) => volume?.randomId ?? ""),
+    largeEntries: volumes.map((volume) => selectLargeEntries(volume?.entries)),
+  };
 }
 
 /** A volume as its node describes it at the start of a refresh or a move. */
@@ -83,13 +81,10 @@ export function detectLostFiles(standby: Standby, source: InspectedSource, now: 
 /** The task can fill a wiped volume again before any refresh has found the volume empty. */
 function hasStartedOver(standby: Standby, name: string, volume: InspectedVolume, isDatabase: boolean): boolean {
   const index = standby.volumes.indexOf(name);
-  const [id = "", lastCreatedAt = 0] = [standby.directoryIds?.[index], standby.directoryTimes?.[index]];
+  const [directoryId, randomId] = [standby.directoryIds?.[index], standby.randomIds?.[index]];
+  const ids = { ...(directoryId && { directoryId }), ...(randomId && { randomId }) };
   // A move back to the source also creates the volume again, but with its files.
-  if (id !== "" && (volume.directoryId ?? id) !== id) return !(movedByLabel in volume.labels);
-  // A copy to another disk makes all directories new, including that of the volume.
-  if (!isDatabase || lastCreatedAt === 0 || (volume.createdAt ?? 0) > lastCreatedAt) return false;
-  const isRenewed = (before: DirectoryTimes): boolean =>
-    volume.nested?.some(({ path, firstCreatedAt }) => path === before.path && firstCreatedAt > before.lastCreatedAt) ===
-    true;
-  return (volume.firstCreatedAt ?? 0) > lastCreatedAt || (standby.nestedTimes?.[index] ?? []).some(isRenewed);
+  if (isOtherVolume(ids, volume)) return !(movedByLabel in volume.labels);
+  // A known database creates no large entry again in normal use, and may share its volume with dumps or an old version.
+  return getRecreatedShare(standby.largeEntries?.[index] ?? [], volume.entries ?? []) >= (isDatabase ? 0.05 : 0.25);
 }

@@ -42,7 +42,14 @@ export interface StorageReport {
 
 export type StandbyStep =
   /** Source: updates the snapshot while the task runs, and measures the pause. Responds with a `StageReport`. */
-  | { readonly kind: "stage"; readonly serviceId: string; readonly maxPauseMs?: number; readonly isLive?: boolean }
+  | {
+      readonly kind: "stage";
+      readonly serviceId: string;
+      readonly maxPauseMs?: number;
+      readonly isLive?: boolean;
+      /** For each volume, the paths that the report must include if they exist. */
+      readonly watchedPaths?: readonly (readonly string[])[];
+    }
   /** Source: completes the snapshot, and pauses the task for that unless `isLive` is set. Responds with a `CaptureReport`. */
   | {
       readonly kind: "capture";

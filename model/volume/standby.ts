@@ -4,6 +4,7 @@ import type { Meta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import type { Service } from "../service/service.ts";
 import { getStandbyState } from "./copy-state.ts";
+import type { LargeEntry } from "./large-entries.ts";
 import type { RefreshCount } from "./refresh-count.ts";
 
 /**
@@ -29,16 +30,16 @@ export interface Standby {
   readonly restoredAt?: Instant;
   /** The volumes that have files in the copy. */
   readonly filledVolumes?: readonly string[];
-  /** For each volume, `getLatestCreation` of the `StageReport` that belongs to the copy. */
-  readonly directoryTimes?: readonly number[];
-  /** For each volume, `nested` of the same report. */
-  readonly nestedTimes?: readonly (readonly DirectoryTimes[])[];
+  /** For each volume, the largest entries of the `StageReport` that belongs to the copy. */
+  readonly largeEntries?: readonly (readonly LargeEntry[])[];
   /** The source's counts at the time of the copy, for the volumes that have lasting files in it. */
   readonly refreshCounts?: readonly RefreshCount[];
   /** Set on a retired copy that is kept, because its source has gone back in time. */
   readonly isNewerThanSource?: true;
   /** For each volume, `directoryId` of the same report, or an empty string. */
   readonly directoryIds?: readonly string[];
+  /** The same for `randomId`. */
+  readonly randomIds?: readonly string[];
   /** Set on a retired copy that is kept, because these volumes have files in it and have become empty on the source. */
   readonly emptiedVolumes?: readonly string[];
   /** The `emptiedVolumes` that no application empties in normal use: recreated volumes, and a database's files. */
@@ -79,13 +80,6 @@ export interface PauseOverrun {
   readonly neededMs: number;
   /** The number of pauses that have reached the limit. An estimate above the limit prevents the pause. */
   readonly failedPauses: number;
-}
-
-/** The earliest and the latest creation time of the subdirectories at a path in a volume, on the node's clock. */
-export interface DirectoryTimes {
-  readonly path: string;
-  readonly firstCreatedAt: number;
-  readonly lastCreatedAt: number;
 }
 
 /**

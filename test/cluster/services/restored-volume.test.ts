@@ -1,4 +1,14 @@
-import { cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
@@ -164,6 +174,7 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
   test.each([
     { name: "pg18", path: "18/docker", others: [] },
     { name: "upgraded", path: "18/docker", others: ["17/docker/base", "dumps"] },
+    { name: "deep", path: "a/b/c/d/e/f", others: [] },
   ])("keeps the copy of a database in $path that is reinitialized next to $others", async ({ name, path, others }) => {
     await create(name);
     const at = (...parts: readonly string[]): string => world.path("w1", `${name}_data`, ...parts);
@@ -181,5 +192,24 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
     initialize();
     await write(name, "reinitialized");
     expect(listRows(name)).toContainEqual(expect.objectContaining({ wipedVolumes: [`${name}_data`] }));
+  });
+
+  test("keeps the copy of a single database file that starts over, but not of a file that is saved or rotated", async () => {
+    await world.createService("lite", { "skein.standby": "1h" });
+    const replace = (name: string, bytes: number): void => {
+      const path = world.path("w1", "lite_data", name);
+      writeFileSync(`${path}.new`, Buffer.alloc(bytes));
+      renameSync(`${path}.new`, path);
+    };
+    for (let index = 0; index < 30; index += 1) replace(`upload-${index}`, 10_000);
+    for (const name of ["app.db", "app.db-wal", "access.log"]) replace(name, 1_000_000);
+    await write("lite", "initialized");
+    replace("app.db", 900_000);
+    for (const name of ["app.db-wal", "access.log"]) replace(name, 10);
+    await write("lite", "in normal use");
+    expect(listRows("lite")).toHaveLength(1);
+    replace("app.db", 4_096);
+    await write("lite", "reinitialized");
+    expect(listRows("lite")).toContainEqual(expect.objectContaining({ wipedVolumes: ["lite_data"] }));
   });
 });

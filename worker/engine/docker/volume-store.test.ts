@@ -80,6 +80,8 @@ test("keeps the IDs of an earlier version, and the count, when the data director
   const before = await read("small");
   const { ino, birthtimeMs } = statSync(`${root}/small/volumes/plain`);
   expect(before[1][0].directoryId).toBe(`${ino}-${birthtimeMs}`);
+  expect(before[1][0].randomId).toMatch(/^[\da-f-]{36}$/);
+  expect(before[1][0].randomId).not.toBe(before[1][1].randomId);
   cpSync(`${root}/small`, `${root}/large`, { recursive: true });
   expect(await read("large")).toEqual(before);
   expect(await openStore("large").find("copied")).toMatchObject({ lastRefresh: count });

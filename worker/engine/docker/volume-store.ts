@@ -97,6 +97,7 @@ export class DockerVolumeStore implements VolumeStore {
           if (!states.has(volume) && !identified.has(volume)) {
             identified.add(volume);
             await this.#saveIdentity(volume);
+            metadata.set(volume.Name, await readReportedMetadata(volume));
           }
         if ([...states.values()].includes("empty")) mountedVolumeNames ??= await this.#listMountedVolumes();
         yield listedVolumes.flatMap((volume) => {
@@ -143,7 +144,7 @@ export class DockerVolumeStore implements VolumeStore {
   /** Volumes that are empty or temporary are left alone, because the engine may be about to delete their directory. */
   async #saveIdentity(volume: ListedVolume): Promise<void> {
     if (volume.Labels?.[stagingLabel] !== undefined) return;
-    // The volume has the same ID without the file, so a full disk does no harm. The next listing tries again.
+    // The volume has its alias without the file, so a full disk does no harm. The next listing tries again.
     await this.#write(volume, saveIdentity).catch(() => undefined);
   }
 
@@ -338,8 +339,7 @@ async function readMetadata(volume: ListedVolume): Promise<StoredMetadata> {
   const directory = getMetadataDirectory(volume);
   if (directory === undefined) return {};
   const mark = await readMark(directory);
-  const { id, lastRefresh } = (await readIdentity(directory)) ?? {};
-  return { ...(mark && { mark }), ...(id !== undefined && { directoryId: id }), ...(lastRefresh && { lastRefresh }) };
+  return { ...(mark && { mark }), ...(await readIdentity(directory)) };
 }
 
 /** One unreadable volume must not prevent the report of the other volumes. */

@@ -71,9 +71,10 @@ export class MemoryVolumeStore implements VolumeStore {
 
   async #getMetadata(name: string): Promise<StoredMetadata> {
     const [mark, root] = [this.#marks.get(name), this.#getRoot()];
-    const inMemory = { id: this.#directoryIds.get(name), lastRefresh: this.#counts.get(name) };
-    const { id, lastRefresh } = (root === undefined ? undefined : await readIdentity(join(root, name))) ?? inMemory;
-    return { ...(mark && { mark }), ...(id && { directoryId: id }), ...(lastRefresh && { lastRefresh }) };
+    const stored = root === undefined ? undefined : await readIdentity(join(root, name));
+    const [directoryId, lastRefresh] = [this.#directoryIds.get(name), this.#counts.get(name)];
+    const inMemory = { ...(directoryId && { directoryId }), ...(lastRefresh && { lastRefresh }) };
+    return { ...(mark && { mark }), ...(stored ?? inMemory) };
   }
 
   async writeRefreshCount(count: RefreshCount): Promise<void> {

@@ -10,6 +10,7 @@ import {
   usedPortsQuery,
 } from "../../../model/parse/node-queries.ts";
 import type { OutsideDataReport, VolumesQuery } from "../../../model/volume/move-protocol.ts";
+import { hasExpectedIds } from "../../../model/volume/volume-ids.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { findUsedPorts } from "../../io/host/used-ports.ts";
 import { findLastContainer, findOutsideData } from "../../io/outside-data.ts";
@@ -40,9 +41,9 @@ async function findMissingPaths(paths: readonly string[]): Promise<readonly stri
 
 async function findMissingVolumes(engine: Engine, volumes: readonly VolumeIdentity[]): Promise<readonly string[]> {
   const missing: string[] = [];
-  for (const { name, directoryId } of volumes) {
+  for (const { name, ...ids } of volumes) {
     const found = await engine.volumeStore.find(name);
-    if (found === undefined || (directoryId !== undefined && found.directoryId !== directoryId)) missing.push(name);
+    if (found === undefined || !hasExpectedIds(ids, found)) missing.push(name);
   }
   return missing;
 }

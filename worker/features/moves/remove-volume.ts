@@ -1,5 +1,6 @@
 import type { RemovalRequest } from "../../../model/parse/volume-removal.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
+import { hasExpectedIds } from "../../../model/volume/volume-ids.ts";
 import type { Engine, VolumeUser } from "../../engine/engine.ts";
 import { isMounted } from "../../engine/volumes/mount-point.ts";
 import { isTaskOfPreviousNode } from "../../io/volumes/manager.ts";
@@ -7,11 +8,11 @@ import { isStoppedTask, removeWithContainers } from "../../io/volumes/transfer/i
 
 /** Serves `skein volume rm`. The leader takes no lock, so the volume must still be the one that the leader has checked. */
 export async function removeVolume(engine: Engine, request: RemovalRequest): Promise<readonly string[]> {
-  const { name, directoryId, decidedAt } = request;
+  const { name, decidedAt } = request;
   const volume = await engine.volume(name);
   if (volume === undefined) return [];
   const found = await engine.volumeStore.find(name);
-  if ((directoryId !== undefined && found?.directoryId !== directoryId) || (found?.mark?.at ?? 0) > decidedAt)
+  if (!hasExpectedIds(request, found) || (found?.mark?.at ?? 0) > decidedAt)
     return ['the copy has just been replaced or selected: check "skein volume ls", and retry'];
   if (volume.driver !== "local")
     return [`the plugin ${volume.driver} stores its data, possibly for all nodes: use the plugin's tools`];

@@ -47,9 +47,9 @@ export class VolumeSnapshot {
     this.#clock = clock;
   }
 
-  async scan(volume: VolumeDirectory, signal: AbortSignal): Promise<Scan> {
+  async scan(volume: VolumeDirectory, signal: AbortSignal, onListed?: ChangeOptions["onListed"]): Promise<Scan> {
     const settledBefore = await settleVolume(volume, signal);
-    return await this.#compare(volume, { isLive: true, settledBefore, signal });
+    return await this.#compare(volume, { isLive: true, settledBefore, signal, onListed });
   }
 
   /**

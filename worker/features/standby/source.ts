@@ -12,7 +12,7 @@ import type { FeatureHost } from "../../io/feature.ts";
 import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
 import { waitForHealthChecks } from "../../io/volumes/health-gate.ts";
 import { getSubdirectory, requireLocalVolume } from "../../io/volumes/local-directory.ts";
-import { readVolumeOrigin } from "../../io/volumes/origin.ts";
+import { OriginCollector } from "../../io/volumes/origin.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { advanceRefreshCounts } from "../../io/volumes/refresh-counts.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
@@ -61,16 +61,17 @@ export class StandbySource {
       this.#capture = undefined;
     }
     const volumes = [];
-    for (const name of names) {
+    for (const [index, name] of names.entries()) {
       const volume = await requireLocalVolume(engine, name, { needsData: true });
       const { directory, labels } = volume;
-      const scan = await this.#getSnapshot(name).scan(directory, signal);
+      const origin = new OriginCollector(operation.watchedPaths?.[index]);
+      const scan = await this.#getSnapshot(name).scan(directory, signal, origin.add);
       volumes.push({
         name,
         directory,
         labels,
         scan,
-        origin: await readVolumeOrigin(engine, name, directory),
+        origin: await origin.read(engine, name, directory),
         isEmpty: (await inspectContent(volume)) !== "data",
       });
     }

@@ -7,6 +7,7 @@ import type { Mount } from "../../../model/service/spec.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import { recreatedForLabel } from "../../../model/volume/move-protocol.ts";
 import { listCountsBehind } from "../../../model/volume/refresh-count.ts";
+import { isOtherVolume } from "../../../model/volume/volume-ids.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { inspectContent } from "../../engine/volumes/directory.ts";
@@ -158,9 +159,9 @@ export class VolumeManager {
       );
     }
     // The leader may have placed the task before it received this node's latest volume report.
-    for (const { name, decidedAt, directoryId, markedAt = 0 } of task.expectedVolumes ?? []) {
+    for (const { name, decidedAt, markedAt = 0, ...ids } of task.expectedVolumes ?? []) {
       const found = await this.#engine.volumeStore.find(name);
-      const isRecreated = directoryId !== undefined && (found?.directoryId ?? directoryId) !== directoryId;
+      const isRecreated = isOtherVolume(ids, found);
       const isDeleted = found === undefined || (isRecreated && (await this.#isEmpty(name)));
       if (isDeleted && listRequiredVolumes(plan, task).includes(name))
         throw precondition(`volume ${name} was deleted on node ${hostname}`);

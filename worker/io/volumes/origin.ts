@@ -1,62 +1,73 @@
-import { lstat, readdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
-import { maxNestedDirectories, type VolumeOrigin } from "../../../model/volume/emptied-volumes.ts";
-import type { DirectoryTimes } from "../../../model/volume/standby.ts";
+import { lstat } from "node:fs/promises";
+import { dirname } from "node:path";
+import type { VolumeOrigin } from "../../../model/volume/emptied-volumes.ts";
+import { type LargeEntry, maxEntryPathLength, maxLargeEntries } from "../../../model/volume/large-entries.ts";
+import { getVolumeIds } from "../../../model/volume/volume-ids.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { type ListedEntry, pathEncoding } from "./file-list.ts";
 
-export async function readVolumeOrigin(engine: Engine, name: string, directory: string): Promise<VolumeOrigin> {
-  const { directoryId } = (await engine.volumeStore.find(name)) ?? {};
-  const [top, ...nested] = await readDirectoryTimes(directory);
-  const [own, parent] = [await lstat(directory), await lstat(dirname(directory))];
-  return {
-    ...(directoryId !== undefined && { directoryId }),
-    // `_data` itself may have been deleted with the database, but a disk that is mounted there is copied as a whole.
-    createdAt: toTime((own.dev === parent.dev ? parent : own).birthtimeMs),
-    firstCreatedAt: top?.firstCreatedAt ?? 0,
-    lastCreatedAt: top?.lastCreatedAt ?? 0,
-    nested,
+type SizedEntry = Omit<LargeEntry, "createdAt">;
+
+/** Gives empty directories a weight that does not depend on the file system. */
+const directoryBytes = 4_096;
+
+/** Finds the largest entries in a listing that has each directory directly before its content. */
+export class OriginCollector {
+  readonly #watchedPaths: ReadonlySet<string>;
+  readonly #watched: SizedEntry[] = [];
+  readonly #largest: SizedEntry[] = [];
+  /** The directories that contain the last entry, with the total size of the entries that precede each directory. */
+  readonly #open: { readonly path: string; readonly prefix: string; readonly offset: number }[] = [];
+  #bytes = 0;
+
+  /** `watchedPaths` are reported even if they are no longer large. */
+  constructor(watchedPaths: readonly string[] = []) {
+    this.#watchedPaths = new Set(watchedPaths);
+  }
+
+  readonly add = ({ type, path, bytes }: Pick<ListedEntry, "type" | "path" | "bytes">): void => {
+    this.#closeDirectories(path);
+    if (type === "d") {
+      this.#open.push({ path, prefix: path && `${path}/`, offset: this.#bytes });
+      this.#bytes += directoryBytes;
+    } else if (type === "f") {
+      this.#bytes += bytes;
+      this.#record({ path, bytes, isFile: true });
+    }
   };
-}
 
-const limits = { depth: 4, visits: 64, subdirectories: 100 } as const;
-/** A running application replaces everything in these directories. */
-const transientName = /te?mp$|cache$|spool$/i;
-
-/**
- * A database that has initialized itself again has only new directories. Files are often replaced, so they do not count.
- * Returns the volume's top level, and then the directories that may be a database's own, such as `18/docker`.
- */
-async function readDirectoryTimes(root: string): Promise<readonly DirectoryTimes[]> {
-  const found: DirectoryTimes[] = [];
-  const queue = [{ path: "", depth: 0, isOnlyPath: true }];
-  for (const { path, depth, isOnlyPath } of queue) {
-    const entries = (await ignoreMissingFile(readdir(join(root, path), { withFileTypes: true }))) ?? [];
-    const names = entries
-      .filter((entry) => entry.isDirectory() && entry.name !== "lost+found")
-      .map(({ name }) => name)
-      .sort()
-      .slice(0, limits.subdirectories);
-    // Elsewhere, a single new directory may just be the latest of a series, such as a rotated dump.
-    if (depth === 0 || names.length >= (isOnlyPath ? 1 : 2)) found.push(await readCreationTimes(root, path, names));
-    if (found.length > maxNestedDirectories) break;
-    for (const name of depth < limits.depth ? names : [])
-      if (queue.length < limits.visits && !transientName.test(name))
-        queue.push({ path: join(path, name), depth: depth + 1, isOnlyPath: isOnlyPath && names.length === 1 });
+  /** Call this after the listing has ended. */
+  async read(engine: Pick<Engine, "volumeStore">, name: string, directory: string): Promise<VolumeOrigin> {
+    this.#closeDirectories(undefined);
+    const entries: LargeEntry[] = [];
+    for (const entry of new Set([...this.#largest, ...this.#watched])) {
+      // The running task may have removed the entry.
+      const createdAt = await readCreationTime(directory, entry.path).catch(() => undefined);
+      if (createdAt !== undefined) entries.push({ ...entry, createdAt: Math.max(0, Math.floor(createdAt)) });
+    }
+    return { ...getVolumeIds(await engine.volumeStore.find(name)), entries };
   }
-  return found;
-}
 
-async function readCreationTimes(root: string, path: string, names: readonly string[]): Promise<DirectoryTimes> {
-  const times: number[] = [];
-  for (const name of names) {
-    const stats = await ignoreMissingFile(lstat(join(root, path, name)));
-    if (stats !== undefined) times.push(toTime(stats.birthtimeMs));
+  #closeDirectories(next: string | undefined): void {
+    for (let last = this.#open.at(-1); last && next?.startsWith(last.prefix) !== true; last = this.#open.at(-1)) {
+      this.#open.pop();
+      this.#record({ path: last.path, bytes: this.#bytes - last.offset });
+    }
   }
-  times.sort((left, right) => left - right);
-  return { path, firstCreatedAt: times[0] ?? 0, lastCreatedAt: times.at(-1) ?? 0 };
+
+  #record(entry: SizedEntry): void {
+    if (entry.path.length > maxEntryPathLength) return;
+    if (this.#watchedPaths.has(entry.path)) this.#watched.push(entry);
+    if (entry.bytes <= (this.#largest[maxLargeEntries - 1]?.bytes ?? 0)) return;
+    this.#largest.push(entry);
+    this.#largest.sort((left, right) => right.bytes - left.bytes).splice(maxLargeEntries);
+  }
 }
 
-function toTime(ms: number): number {
-  return Math.max(0, Math.floor(ms));
+async function readCreationTime(directory: string, path: string): Promise<number> {
+  const own = await lstat(Buffer.concat([Buffer.from(`${directory}/`), Buffer.from(path, pathEncoding)]));
+  if (path !== "") return own.birthtimeMs;
+  // `_data` itself may have been deleted with the database, but a disk that is mounted there is copied as a whole.
+  const parent = await lstat(dirname(directory));
+  return (own.dev === parent.dev ? parent : own).birthtimeMs;
 }

@@ -10,6 +10,7 @@ import { volumeRevertQuery } from "../../../../model/parse/volume-revert.ts";
 import { getReservation } from "../../../../model/volume/copy-state.ts";
 import { exportChannel } from "../../../../model/volume/move-protocol.ts";
 import { type StandbyExportRequest, standbyExportChannel } from "../../../../model/volume/standby-protocol.ts";
+import { getVolumeIds } from "../../../../model/volume/volume-ids.ts";
 import { withRedactedErrors } from "../../../api/authz/authorize-route.ts";
 import { authorizeEarly, getClusterView } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
@@ -101,14 +102,14 @@ async function sendRemoval(
 ): Promise<void> {
   const copy = requireRemovableCopy(manager.view(), command);
   const client = manager.queryClientOf(copy.nodeId);
-  const { name, directoryId, decidedAt = 0, mark } = copy;
+  const { name, decidedAt = 0, mark } = copy;
   const request = {
     name,
     isDryRun,
     force: command.force,
     nodeId: copy.nodeId,
     decidedAt: Math.max(decidedAt, mark?.at ?? 0),
-    ...(directoryId !== undefined && { directoryId }),
+    ...getVolumeIds(copy),
   };
   const [obstacle] = await volumeRemovalQuery.send(client, request, signal);
   if (obstacle !== undefined) throw createRemovalError(copy, sanitizeText(obstacle));

@@ -18,6 +18,7 @@ import { getMissingMark } from "../../../../model/volume/mark.ts";
 import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../../model/volume/move-labels.ts";
 import type { MoveOperation } from "../../../../model/volume/move-protocol.ts";
+import { getVolumeIds } from "../../../../model/volume/volume-ids.ts";
 import {
   type Controller,
   createFailingJob,
@@ -189,8 +190,9 @@ class MovePlanner {
 
   /** Asks the nodes of the copies. Throws if a node does not respond. */
   async #stillExist(copies: readonly Volume[]): Promise<boolean> {
-    for (const { nodeId, name, directoryId } of copies) {
-      const request = [{ name, ...(directoryId !== undefined && { directoryId }) }];
+    for (const copy of copies) {
+      const { nodeId, name } = copy;
+      const request = [{ name, ...getVolumeIds(copy) }];
       const missing = await withDeadline(this.#port, nodeId, { ms: retryMs, signal: this.#port.signal }, (signal) =>
         runQuery(this.#port, nodeId, { query: missingVolumesQuery, request }, signal),
       );

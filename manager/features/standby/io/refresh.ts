@@ -14,9 +14,9 @@ import type { Service } from "../../../../model/service/service.ts";
 import { getStandbyState } from "../../../../model/volume/copy-state.ts";
 import {
   detectLostFiles,
-  getLatestCreation,
   isRuntimeDirectory,
   listProtectedVolumes,
+  recordOrigins,
 } from "../../../../model/volume/emptied-volumes.ts";
 import {
   findService,
@@ -123,7 +123,11 @@ export class Refresh {
     const stagedAt = clock.now();
     const { maxPauseMs } = this.#policy;
     const isLive = this.#policy.mode === "live";
-    const source = parseStageReport(await run(from, { kind: "stage", serviceId, maxPauseMs, isLive }));
+    const previous = this.#findPreviousCopy();
+    const watchedPaths = this.#standby.volumes.map(
+      (name) => previous?.largeEntries?.[previous.volumes.indexOf(name)]?.map(({ path }) => path) ?? [],
+    );
+    const source = parseStageReport(await run(from, { kind: "stage", serviceId, maxPauseMs, isLive, watchedPaths }));
     const filledVolumes = this.#standby.volumes.filter((_, index) => source.volumes[index]?.isEmpty === false);
     const confirmation = { kind: "confirm", captureId: source.unchangedSince, capturedAt: stagedAt } as const;
     if (source.unchangedSince !== "" && (await run(to, confirmation)) === true) {
@@ -150,18 +154,8 @@ export class Refresh {
     await run(from, { kind: "send", to, captureId, baseId, refreshCounts });
     this.#requireSource();
     await run(to, { kind: "publish", captureId, capturedAt, protectedNames, refreshCounts });
-    const directoryTimes = this.#standby.volumes.map((_, index) => getLatestCreation(source.volumes[index]));
-    const nestedTimes = this.#standby.volumes.map((_, index) => source.volumes[index]?.nested ?? []);
-    const directoryIds = this.#standby.volumes.map((_, index) => source.volumes[index]?.directoryId ?? "");
-    this.#result = {
-      ...this.#result,
-      capturedAt,
-      filledVolumes,
-      directoryTimes,
-      nestedTimes,
-      directoryIds,
-      refreshCounts,
-    };
+    const origins = recordOrigins(this.#standby.volumes.map((_, index) => source.volumes[index]));
+    this.#result = { ...this.#result, capturedAt, filledVolumes, ...origins, refreshCounts };
   }
 
   #rejectFutilePause({ expectedPauseMs }: StageReport): void {
@@ -190,7 +184,7 @@ export class Refresh {
     filledVolumes: readonly string[],
     signal: AbortSignal,
   ): Promise<readonly string[]> {
-    const { id, serviceId, slot, from, volumes: names } = this.#standby;
+    const { id, slot, from, volumes: names } = this.#standby;
     const service = getServingService(this.#service);
     const mounts = listVolumes(this.#port.view(), { service, slot }, from);
     const protectedNames = listProtectedVolumes(this.#standby, mounts, this.#port.clock.now());
@@ -201,9 +195,7 @@ export class Refresh {
       throw new Error(`volume ${wiped} is now empty on the source, so the previous copy is kept`);
     // The target rejects a source without any files.
     if (filledVolumes.length === 0) return protectedNames;
-    // A standby's first copy replaces the copy of its predecessor, which may be on another node.
-    const replaced = listCompleteStandbys(this.#port.view(), serviceId, slot).find((copy) => copy.from === from);
-    const previous = this.#standby.capturedAt === undefined ? replaced : this.#standby;
+    const previous = this.#findPreviousCopy();
     const isDatabasePath = (Target: string) => isDatabaseDirectory(service.spec, { Target });
     const inspected = { mounts, isDatabasePath, names, volumes: source.volumes };
     const event = previous && detectLostFiles(previous, inspected, this.#port.clock.now());
@@ -211,6 +203,13 @@ export class Refresh {
     await this.#port.submit({ kind: "noteStandby", standbyId: previous.id, event }, signal);
     if (previous.id !== id) return protectedNames;
     throw new Error("the standby is retired");
+  }
+
+  /** A standby's first copy replaces the copy of its predecessor, which may be on another node. */
+  #findPreviousCopy(): Standby | undefined {
+    const { serviceId, slot, from, capturedAt } = this.#standby;
+    if (capturedAt !== undefined) return this.#standby;
+    return listCompleteStandbys(this.#port.view(), serviceId, slot).find((copy) => copy.from === from);
   }
 
   #findSeed(): { readonly seedId?: string } {

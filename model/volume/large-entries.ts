@@ -1,0 +1,42 @@
+/*
+ * A database that initializes itself again keeps its volume's ID and counters. It shows only in the file list: the paths
+ * that held the data exist again, but as new directories, or as new and much smaller files.
+ */
+
+/** A file or a directory. The volume itself has the empty path. */
+export interface LargeEntry {
+  readonly path: string;
+  /** For a directory, this includes everything below it. */
+  readonly bytes: number;
+  /** On the node's clock. 0 if the file system does not store it. */
+  readonly createdAt: number;
+  readonly isFile?: boolean;
+}
+
+/** The number of entries that a standby's row keeps for each volume. */
+export const maxLargeEntries = 24;
+export const maxEntryPathLength = 1_024;
+
+/** A running application replaces these entries, and a write-ahead log can be larger than its database. */
+const transientPath = /(^|[/._-])(te?mp|cache|spool|logs?)(\/|$)|-(wal|journal)$/i;
+
+/** Returns the entries with which a later list is compared. The volume itself is the largest entry. */
+export function selectLargeEntries(entries: readonly LargeEntry[] = []): readonly LargeEntry[] {
+  return entries.toSorted((left, right) => right.bytes - left.bytes).slice(0, maxLargeEntries);
+}
+
+/** Returns the share of the volume's earlier bytes that were in entries that have been created again. */
+export function getRecreatedShare(before: readonly LargeEntry[], after: readonly LargeEntry[]): number {
+  const current = new Map(after.map((entry) => [entry.path, entry]));
+  const volume = before.find(({ path }) => path === "");
+  // A copy to another disk makes every entry new, including the volume itself.
+  if (volume === undefined || volume.createdAt !== current.get("")?.createdAt) return 0;
+  const recreated = before.filter(({ path, bytes, createdAt, isFile }) => {
+    const entry = current.get(path);
+    if (entry === undefined || entry.createdAt === createdAt || transientPath.test(path)) return false;
+    // Many applications save a file by replacing it.
+    return isFile !== true || entry.bytes < bytes / 2;
+  });
+  const outermost = recreated.filter(({ path }) => !recreated.some((other) => path.startsWith(`${other.path}/`)));
+  return outermost.reduce((sum, { bytes }) => sum + bytes, 0) / volume.bytes;
+}
