@@ -25,6 +25,8 @@ export interface ReplacedManager {
   readonly nodeId: NodeId;
   readonly address: string;
   readonly at: Instant;
+  /** The first time since the recovery at which the node was ready. */
+  readonly rejoinedAt?: Instant;
 }
 
 const firstGeneration: Generation = { number: 0, nodeId: "" };
@@ -50,6 +52,18 @@ export function mayBeDrill({ restoredAt, schedulesSuspendedAt }: Cluster): boole
 export function getClaimedGeneration(view: Pick<View, "cluster">): Generation | undefined {
   const cluster = view.cluster();
   return cluster === undefined || mayBeDrill(cluster) ? undefined : getGeneration(cluster);
+}
+
+/** Whether a node that has followed `followed` must not follow the leader. A drill accepts a node that a user reconnects. */
+export function isReplacedLeader(claimed: Generation | undefined, followed: Generation | undefined): boolean {
+  return claimed !== undefined && followed !== undefined && isNewerGeneration(followed, claimed);
+}
+
+/** Converts a protobuf message. */
+export function toGeneration(
+  message: { readonly number?: number | null; readonly nodeId?: string | null } | null | undefined,
+): Generation | undefined {
+  return message == null ? undefined : { number: message.number ?? 0, nodeId: message.nodeId ?? "" };
 }
 
 /** The provider may give the address of a removed server to another customer, so it is not contacted forever. */

@@ -2079,6 +2079,9 @@ export namespace skein {
             /** Hello relay. */
             relay: string;
 
+            /** Hello generation. */
+            generation?: (skein.v1.Generation.$Properties|null);
+
             /**
              * Creates a new Hello instance using the specified properties.
              * @param [properties] Properties to set
@@ -2142,12 +2145,93 @@ export namespace skein {
                 /** Hello relay */
                 relay?: (string|null);
 
+                /** Hello generation */
+                generation?: (skein.v1.Generation.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a Hello. */
             type $Shape = skein.v1.Hello.$Properties;
+        }
+
+        /**
+         * Properties of a Generation.
+         * @deprecated Use skein.v1.Generation.$Properties instead.
+         */
+        interface IGeneration extends skein.v1.Generation.$Properties {
+        }
+
+        /** Represents a Generation. */
+        class Generation {
+
+            /**
+             * Constructs a new Generation.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.Generation.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Generation number. */
+            number: number;
+
+            /** Generation nodeId. */
+            nodeId: string;
+
+            /**
+             * Creates a new Generation instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns Generation instance
+             */
+            static create(properties: skein.v1.Generation.$Shape): skein.v1.Generation & skein.v1.Generation.$Shape;
+            static create(properties?: skein.v1.Generation.$Properties): skein.v1.Generation;
+
+            /**
+             * Encodes the specified Generation message. Does not implicitly {@link skein.v1.Generation.verify|verify} messages.
+             * @param message Generation message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.Generation.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Generation message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.Generation & skein.v1.Generation.$Shape} Generation
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.Generation & skein.v1.Generation.$Shape;
+
+            /**
+             * Gets the type url for Generation
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace Generation {
+
+            /** Properties of a Generation. */
+            interface $Properties {
+
+                /** Generation number */
+                number?: (number|null);
+
+                /** Generation nodeId */
+                nodeId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Generation. */
+            type $Shape = skein.v1.Generation.$Properties;
         }
 
         /**
@@ -2831,6 +2915,9 @@ export namespace skein {
             /** Welcome acceptsFragments. */
             acceptsFragments: boolean;
 
+            /** Welcome generation. */
+            generation?: (skein.v1.Generation.$Properties|null);
+
             /**
              * Creates a new Welcome instance using the specified properties.
              * @param [properties] Properties to set
@@ -2882,6 +2969,9 @@ export namespace skein {
                 /** Welcome acceptsFragments */
                 acceptsFragments?: (boolean|null);
 
+                /** Welcome generation */
+                generation?: (skein.v1.Generation.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -2914,6 +3004,9 @@ export namespace skein {
 
             /** HeartbeatReply spreadMs. */
             spreadMs: number;
+
+            /** HeartbeatReply generation. */
+            generation?: (skein.v1.Generation.$Properties|null);
 
             /**
              * Creates a new HeartbeatReply instance using the specified properties.
@@ -2959,6 +3052,9 @@ export namespace skein {
 
                 /** HeartbeatReply spreadMs */
                 spreadMs?: (number|null);
+
+                /** HeartbeatReply generation */
+                generation?: (skein.v1.Generation.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

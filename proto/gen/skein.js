@@ -4972,6 +4972,7 @@ export const skein = $root.skein = (() => {
              * @property {boolean|null} [incremental] Hello incremental
              * @property {boolean|null} [inventoryFollows] Hello inventoryFollows
              * @property {string|null} [relay] Hello relay
+             * @property {skein.v1.Generation.$Properties|null} [generation] Hello generation
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -5070,6 +5071,14 @@ export const skein = $root.skein = (() => {
             Hello.prototype.relay = "";
 
             /**
+             * Hello generation.
+             * @member {skein.v1.Generation.$Properties|null|undefined} generation
+             * @memberof skein.v1.Hello
+             * @instance
+             */
+            Hello.prototype.generation = null;
+
+            /**
              * Creates a new Hello instance using the specified properties.
              * @function create
              * @memberof skein.v1.Hello
@@ -5119,6 +5128,8 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 7, wireType 0 =*/56).bool(message.inventoryFollows);
                 if (message.relay != null && $Object.hasOwnProperty.call(message, "relay") && message.relay !== "")
                     writer.uint32(/* id 8, wireType 2 =*/66).string(message.relay);
+                if (message.generation != null && $Object.hasOwnProperty.call(message, "generation"))
+                    $root.skein.v1.Generation.encode(message.generation, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5233,6 +5244,12 @@ export const skein = $root.skein = (() => {
                                 delete message.relay;
                             continue;
                         }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.generation = $root.skein.v1.Generation.decode(reader, reader.size(), $undefined, _depth + 1, message.generation);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5265,6 +5282,192 @@ export const skein = $root.skein = (() => {
             };
 
             return Hello;
+        })();
+
+        v1.Generation = (function() {
+
+            /**
+             * Properties of a Generation.
+             * @typedef {Object} skein.v1.Generation.$Properties
+             * @property {number|null} [number] Generation number
+             * @property {string|null} [nodeId] Generation nodeId
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a Generation.
+             * @memberof skein.v1
+             * @interface IGeneration
+             * @augments skein.v1.Generation.$Properties
+             * @deprecated Use skein.v1.Generation.$Properties instead.
+             */
+
+            /**
+             * Shape of a Generation.
+             * @typedef {skein.v1.Generation.$Properties} skein.v1.Generation.$Shape
+             */
+
+            /**
+             * Constructs a new Generation.
+             * @memberof skein.v1
+             * @classdesc Represents a Generation.
+             * @constructor
+             * @param {skein.v1.Generation.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const Generation = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * Generation number.
+             * @member {number} number
+             * @memberof skein.v1.Generation
+             * @instance
+             */
+            Generation.prototype.number = 0;
+
+            /**
+             * Generation nodeId.
+             * @member {string} nodeId
+             * @memberof skein.v1.Generation
+             * @instance
+             */
+            Generation.prototype.nodeId = "";
+
+            /**
+             * Creates a new Generation instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.Generation
+             * @static
+             * @param {skein.v1.Generation.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.Generation} Generation instance
+             * @type {{
+             *   (properties: skein.v1.Generation.$Shape): skein.v1.Generation & skein.v1.Generation.$Shape;
+             *   (properties?: skein.v1.Generation.$Properties): skein.v1.Generation;
+             * }}
+             */
+            Generation.create = function(properties) {
+                return new Generation(properties);
+            };
+
+            /**
+             * Encodes the specified Generation message. Does not implicitly {@link skein.v1.Generation.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.Generation
+             * @static
+             * @param {skein.v1.Generation.$Properties} message Generation message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            Generation.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.number != null && $Object.hasOwnProperty.call(message, "number") && !$Object.is(message.number, 0))
+                    writer.uint32(/* id 1, wireType 1 =*/9).double(message.number);
+                if (message.nodeId != null && $Object.hasOwnProperty.call(message, "nodeId") && message.nodeId !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.nodeId);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a Generation message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.Generation
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.Generation & skein.v1.Generation.$Shape} Generation
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            Generation.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.Generation();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.number = value;
+                            else
+                                delete message.number;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.nodeId = value;
+                            else
+                                delete message.nodeId;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for Generation
+             * @function getTypeUrl
+             * @memberof skein.v1.Generation
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            Generation.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.Generation";
+            };
+
+            return Generation;
         })();
 
         v1.Inventory = (function() {
@@ -6789,6 +6992,7 @@ export const skein = $root.skein = (() => {
              * @property {number|null} [heartbeatMs] Welcome heartbeatMs
              * @property {number|null} [spreadMs] Welcome spreadMs
              * @property {boolean|null} [acceptsFragments] Welcome acceptsFragments
+             * @property {skein.v1.Generation.$Properties|null} [generation] Welcome generation
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -6853,6 +7057,14 @@ export const skein = $root.skein = (() => {
             Welcome.prototype.acceptsFragments = false;
 
             /**
+             * Welcome generation.
+             * @member {skein.v1.Generation.$Properties|null|undefined} generation
+             * @memberof skein.v1.Welcome
+             * @instance
+             */
+            Welcome.prototype.generation = null;
+
+            /**
              * Creates a new Welcome instance using the specified properties.
              * @function create
              * @memberof skein.v1.Welcome
@@ -6892,6 +7104,8 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 3, wireType 1 =*/25).double(message.spreadMs);
                 if (message.acceptsFragments != null && $Object.hasOwnProperty.call(message, "acceptsFragments") && message.acceptsFragments !== false)
                     writer.uint32(/* id 4, wireType 0 =*/32).bool(message.acceptsFragments);
+                if (message.generation != null && $Object.hasOwnProperty.call(message, "generation"))
+                    $root.skein.v1.Generation.encode(message.generation, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6972,6 +7186,12 @@ export const skein = $root.skein = (() => {
                                 delete message.acceptsFragments;
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.generation = $root.skein.v1.Generation.decode(reader, reader.size(), $undefined, _depth + 1, message.generation);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7013,6 +7233,7 @@ export const skein = $root.skein = (() => {
              * @typedef {Object} skein.v1.HeartbeatReply.$Properties
              * @property {number|null} [heartbeatMs] HeartbeatReply heartbeatMs
              * @property {number|null} [spreadMs] HeartbeatReply spreadMs
+             * @property {skein.v1.Generation.$Properties|null} [generation] HeartbeatReply generation
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -7061,6 +7282,14 @@ export const skein = $root.skein = (() => {
             HeartbeatReply.prototype.spreadMs = 0;
 
             /**
+             * HeartbeatReply generation.
+             * @member {skein.v1.Generation.$Properties|null|undefined} generation
+             * @memberof skein.v1.HeartbeatReply
+             * @instance
+             */
+            HeartbeatReply.prototype.generation = null;
+
+            /**
              * Creates a new HeartbeatReply instance using the specified properties.
              * @function create
              * @memberof skein.v1.HeartbeatReply
@@ -7096,6 +7325,8 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 1, wireType 1 =*/9).double(message.heartbeatMs);
                 if (message.spreadMs != null && $Object.hasOwnProperty.call(message, "spreadMs") && !$Object.is(message.spreadMs, 0))
                     writer.uint32(/* id 2, wireType 1 =*/17).double(message.spreadMs);
+                if (message.generation != null && $Object.hasOwnProperty.call(message, "generation"))
+                    $root.skein.v1.Generation.encode(message.generation, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7156,6 +7387,12 @@ export const skein = $root.skein = (() => {
                                 message.spreadMs = value;
                             else
                                 delete message.spreadMs;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.generation = $root.skein.v1.Generation.decode(reader, reader.size(), $undefined, _depth + 1, message.generation);
                             continue;
                         }
                     }

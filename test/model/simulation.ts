@@ -13,6 +13,7 @@ import {
 import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
 import { createDraft } from "../../manager/store/draft.ts";
 import { type AppliedChange, apply, restoreState } from "../../manager/store/state.ts";
+import { type Generation, getClaimedGeneration, isReplacedLeader } from "../../model/cluster/generation.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { isLive } from "../../model/task/task.ts";
@@ -59,6 +60,9 @@ export class ClusterSimulation {
   #backup: { readonly rows: readonly Change[]; readonly onRestore: (() => void) | undefined } | undefined;
   /** The cluster state in the last snapshot of the manager's disk. */
   #managerSnapshot: readonly Change[] | undefined;
+  /** The state of the manager that the last recovery has replaced. */
+  #replacedRows: readonly Change[] | undefined;
+  readonly #followedGenerations = new Map<NodeId, Generation | undefined>();
   #entries = 0;
   /** The latest time so far. The clock may have been set back since then. */
   #latestTime = 0;
@@ -174,6 +178,8 @@ export class ClusterSimulation {
       if (name === "m1") this.#managerSnapshot = getRows(this.#world);
     },
     "restore-manager": () => this.#restoreManager(),
+    "replace-manager": () => this.#replaceManager(),
+    "boot-replaced": (ms) => this.#bootReplacedManager(Number(ms)),
     "restore-disk": (name) => this.#restoreDisk(asId(name)),
     heal: () => this.#heal(),
     leader: () => this.#changeLeader(0),
@@ -257,9 +263,47 @@ export class ClusterSimulation {
     if (this.#managerSnapshot === undefined || this.#storage === undefined) return;
     this.#restoreDisk(asId("m1"));
     this.#storage.snapshots.isStateRestored = true;
-    this.#world.state = restoreState(this.#managerSnapshot, this.#world.state.index + 1_000_000);
+    this.#leadWith(this.#managerSnapshot);
+  }
+
+  #leadWith(rows: readonly Change[]): void {
+    this.#world.state = restoreState(rows, this.#world.state.index + 1_000_000);
     this.#assigner = new Assigner(() => this.#world.state, managerFeatures);
     this.#loseSessions();
+  }
+
+  /** Starts a new generation, which only the nodes that are up follow. */
+  #replaceManager(): void {
+    const connected = this.#reachableWorkers();
+    this.#replacedRows = getRows(this.#world);
+    this.#world.mustRun({ kind: "takeOver", nodeId: asId("m1"), manager: { raftId: 9, address: "m1" }, lost: [] });
+    this.#loseSessions();
+    for (const { id } of connected) this.#revive(id);
+  }
+
+  /** The replaced manager can reach every node, but not the new leader. After `ms`, it finds that leader, and stops. */
+  async #bootReplacedManager(ms: number): Promise<void> {
+    if (this.#replacedRows === undefined || this.#storage === undefined) return;
+    const [newerRows, connected, { snapshots }] = [getRows(this.#world), this.#reachableWorkers(), this.#storage];
+    const { isStateRestored } = snapshots;
+    // A node that has missed the recovery runs its earlier tasks, so only the survival of the data is checked.
+    snapshots.isStateRestored = true;
+    this.#leadWith(this.#replacedRows);
+    for (const id of this.#workers.keys()) {
+      const isRejected = isReplacedLeader(getClaimedGeneration(this.#world.state), this.#followedGenerations.get(id));
+      this.#reached?.add(isRejected ? "a node avoids the replaced manager" : "a node follows the replaced manager");
+      if (isRejected) this.#kill(id);
+      else this.#revive(id);
+    }
+    for (const waitMs of [61_000, ms, 61_000]) {
+      await this.#work();
+      await this.#wait(waitMs);
+    }
+    await this.#work();
+    this.#replacedRows = undefined;
+    this.#leadWith(newerRows);
+    snapshots.isStateRestored = isStateRestored;
+    for (const { id } of connected) this.#revive(id);
   }
 
   #join(name: string): void {
@@ -330,6 +374,7 @@ export class ClusterSimulation {
     const worker = this.#workers.get(id);
     if (worker === undefined || this.#world.state.node(id) === undefined) return;
     worker.reconnect();
+    this.#followedGenerations.set(id, getClaimedGeneration(this.#world.state));
     this.#world.observe(nodeStatus(id, "ready"));
     this.#faults.report();
   }

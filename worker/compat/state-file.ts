@@ -1,3 +1,4 @@
+import type { Generation } from "../../model/cluster/generation.ts";
 // Compatibility: stored data up to 0.3, and a downgrade to that version.
 
 import type { Instant } from "../../base/clock.ts";
@@ -23,6 +24,7 @@ export interface StateFile {
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
   readonly listedManagers?: readonly string[] | undefined;
+  readonly generation?: Generation | undefined;
   /** See `SavedState.engineRun`. Older versions ignore this field, and omit it when they write the file. */
   readonly engineRun?: string | undefined;
   /**

@@ -305,6 +305,8 @@ class WorkerImpl implements Worker {
         ...sharedOptions,
         managers: union(savedState.managers, unlistedManagers),
         leader: options.leader,
+        generation: savedState.generation,
+        onGenerationChange: () => this.#save(),
         dataPathAddress: options.dataPathAddress,
       },
       credentials: () => options.credentials(),
@@ -350,6 +352,7 @@ class WorkerImpl implements Worker {
       reports: this.#reports(),
       managers: this.#session.managers,
       listedManagers,
+      generation: this.#session.generation,
       engineRun: this.#executor.engineRun,
       images: [...this.#actions.images.pulled],
     }));

@@ -2,6 +2,7 @@ import type * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits, times } from "../../../base/limit.ts";
+import { type Generation, isReplacedLeader, toGeneration } from "../../../model/cluster/generation.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { type NodeDescription, type NodeStatus, restartingMessage } from "../../../model/node/node.ts";
 import { findVersionProblem } from "../../../model/node/version.ts";
@@ -27,6 +28,9 @@ export type SessionCall = grpc.ServerDuplexStream<
 type WorkerMessage = ReturnType<typeof dispatcher.session.requestDeserialize>;
 type ManagerMessage = Parameters<typeof dispatcher.session.responseSerialize>[0];
 
+const replacedLeaderReason =
+  'this node has followed a recovery that replaced this leader: to undo that recovery, run "skein swarm reconnect" on the node';
+
 /** The parts of the leader that a session uses. */
 export interface SessionPort {
   heartbeatMs(): number;
@@ -47,6 +51,8 @@ export interface SessionPort {
   getAssignments(node: NodeId): DesiredAssignments | undefined;
   /** Returns the managers' addresses. The same array instance is returned until they change. */
   managers(): ManagerAddresses;
+  /** See `getClaimedGeneration`. */
+  generation?(): Generation | undefined;
 }
 
 /**
@@ -171,6 +177,11 @@ export class Session {
 
   #dispatch(message: skein.v1.WorkerMessage.$Properties): void {
     const { hello, heartbeat, describe, reports, unable, restarting, reply, inventory, fragment } = message;
+    // This precedes the heartbeat, because the node must not count as a member that is up.
+    if (hello != null && isReplacedLeader(this.#port.generation?.(), toGeneration(hello.generation))) {
+      this.end(new SkeinError("UNAVAILABLE", { reason: replacedLeaderReason }));
+      return;
+    }
     const expectsResponse = hello != null || heartbeat != null;
     if (expectsResponse) this.#periodMs = this.#port.heartbeatMs();
     // Use the heartbeat period that the worker has received or is about to receive. Only responses to hello and
@@ -185,8 +196,12 @@ export class Session {
     else if (unable != null) this.#observe(this.#buildDisconnectStatus("down", sanitizeText(unable.reason ?? "")));
     else if (restarting != null) this.#observe(this.#buildDisconnectStatus("unknown", restartingMessage));
     else if (inventory != null) this.#startAssignments(inventory.shelves ?? []);
-    else if (fragment == null)
-      this.send({ heartbeat: { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs() } });
+    else if (fragment == null) this.send({ heartbeat: this.#describeLeader() });
+  }
+
+  #describeLeader(): skein.v1.HeartbeatReply.$Properties {
+    const generation = this.#port.generation?.();
+    return { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs(), ...(generation && { generation }) };
   }
 
   #handleHello(hello: NonNullable<WorkerMessage["hello"]>): void {
@@ -199,8 +214,7 @@ export class Session {
     // A relayed connection comes from the follower's address, so the node keeps its stored address.
     const address = this.#relay === "" ? getAddress(this.#call.getPeer()) : undefined;
     this.#observe(this.#buildNodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
-    const spreadMs = this.#port.spreadMs();
-    this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs, acceptsFragments: true } });
+    this.send({ welcome: { ...this.#describeLeader(), nodeId: this.node, acceptsFragments: true } });
     if (!this.isTooOld) this.queryClient.open(hello.topics ?? []);
     if (!hello.inventoryFollows) this.#startAssignments(hello.shelves ?? []);
   }

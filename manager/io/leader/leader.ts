@@ -8,6 +8,7 @@ import { createLoadMeter } from "../../../base/io/load.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { getClaimedGeneration } from "../../../model/cluster/generation.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -159,6 +160,7 @@ export class Leader implements ManagerBackend {
         }),
       getAssignments: (node: NodeId) => assigner.getAssignments(node),
       managers: () => this.#managers,
+      generation: () => getClaimedGeneration(store.state),
     };
     const relayOptions = {
       sessionOf: (node: NodeId) => this.sessions.get(node),

@@ -1,4 +1,4 @@
-import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
@@ -104,7 +104,7 @@ test("fails over to the manager without a vote, and makes the returning leader t
   await waitForVotes(first, [first], [joined]);
   await startTask(first, "web", first);
   expect((await run(joined, "swarm failover --yes")).stderr).toContain("the cluster has a leader");
-  expect((await run(joined, "swarm init --force-new-cluster")).stderr).toContain("while the swarm has a leader");
+  expect((await run(joined, "swarm init --force-new-cluster")).stderr).toContain("has a leader. If the leader has");
   await first.stop();
   await joined.stop();
   const second = await cluster.start("m2");
@@ -185,4 +185,42 @@ test("keeps a worker of the recovered cluster away from the replaced leader whil
   await waitForVotes(leader, [leader], [back]);
   await untilReady(leader, rebooted);
   expect(rebooted.engine.calls.filter((call) => /^(stop|kill|remove)/.test(call))).toEqual([]);
+});
+
+test("keeps a worker away from a listed manager whose disk is restored to an older generation, until it is reconnected", async () => {
+  const original = await cluster.start("m1");
+  await original.request("POST", "/swarm/init", {});
+  const worker = await cluster.start("w1");
+  const { JoinTokens } = (await original.request("GET", "/swarm")).body;
+  await worker.request("POST", "/swarm/join", { RemoteAddrs: [original.address], JoinToken: JoinTokens.Worker });
+  await untilReady(original, worker);
+  await original.stop();
+  const snapshot = join(cluster.directory, "snapshot");
+  cpSync(original.stateDir, snapshot, { recursive: true });
+  const recovered = await cluster.start("m1");
+  await until("the leader", async () => recovered.node.isLeader);
+  const second = await cluster.start("m2");
+  await second.request("POST", "/swarm/join", {
+    RemoteAddrs: [recovered.address],
+    JoinToken: JoinTokens.Manager,
+    NoVote: true,
+  });
+  await waitForVotes(recovered, [recovered], [second]);
+  await recovered.stop();
+  await until("the loss to be noticed", async () => !second.node.hasLeader);
+  expect(await run(second, "swarm failover --yes")).toMatchObject({ exitCode: 0 });
+  const follower = await cluster.start("m1");
+  await waitForVotes(second, [second], [follower]);
+  await startTask(second, "newer", worker);
+  for (const node of [second, follower, worker]) await node.stop();
+
+  rmSync(original.stateDir, { recursive: true });
+  cpSync(snapshot, original.stateDir, { recursive: true });
+  const [back, rebooted] = [await cluster.start("m1"), await cluster.start("w1")];
+  await until("the rejection", async () =>
+    /^w1 .*has followed a recovery that replaced this leader/m.test(cluster.logs),
+  );
+  expect(rebooted.engine.calls.filter((call) => /^(stop|kill|remove)/.test(call))).toEqual([]);
+  expect(await run(rebooted, `swarm reconnect ${back.address}`)).toMatchObject({ exitCode: 0 });
+  await untilStopped(rebooted);
 });

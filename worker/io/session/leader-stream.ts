@@ -3,6 +3,7 @@ import { getErrorMessage } from "../../../base/error.ts";
 import { finishDueWaits } from "../../../base/io/coalesced-wait.ts";
 import { enableWindowScaling } from "../../../base/io/http2-window.ts";
 import { limits } from "../../../base/limit.ts";
+import { type Generation, toGeneration } from "../../../model/cluster/generation.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
@@ -19,6 +20,7 @@ import { handleLeaderRequest } from "./reply.ts";
 export interface LeaderListener {
   readonly topics: Topics;
   onWelcome(): void;
+  onGeneration(generation: Generation): void;
   onAssignments(part: AssignmentPart): void;
   onReportsCommitted(sequence: number): void;
   onManagers(addresses: readonly string[]): void;
@@ -52,6 +54,8 @@ export interface StreamOptions {
   /** How long to wait for the manager's welcome message. */
   readonly timeoutMs: number;
   readonly listener: LeaderListener;
+  /** The newest generation that this node has followed. */
+  readonly generation?: Generation | undefined;
 }
 
 /**
@@ -77,7 +81,7 @@ export class LeaderStream {
   readonly #client: grpc.Client;
   readonly #call: grpc.ClientDuplexStream<WorkerMessage, ManagerMessage>;
   readonly #listener: LeaderListener;
-  readonly #relay: string;
+  readonly #origin: Pick<skein.v1.Hello.$Properties, "relay" | "generation">;
   readonly #fragmentReceiver = new FragmentReceiver(limits.grpcMessageBytesMax);
   /**
    * Sends large messages in fragments. This field is set when the welcome message arrives.
@@ -92,10 +96,10 @@ export class LeaderStream {
   #timer: NodeJS.Timeout;
   #closed: Pick<StreamEnd, "kind" | "reason"> | undefined;
 
-  constructor({ address, client, timeoutMs, listener }: StreamOptions) {
+  constructor({ address, client, timeoutMs, listener, generation }: StreamOptions) {
     this.#listener = listener;
     this.#client = client;
-    this.#relay = parseManagerAddress(address).relay ?? "";
+    this.#origin = { relay: parseManagerAddress(address).relay ?? "", ...(generation && { generation }) };
     const { path, requestSerialize, responseDeserialize } = dispatcher.session;
     this.#call = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     this.#timer = setTimeout(() => this.#end({ kind: "silent", reason: `${address} did not respond` }), timeoutMs);
@@ -139,7 +143,7 @@ export class LeaderStream {
         dataPathAddress,
         topics,
         incremental: true,
-        relay: this.#relay,
+        ...this.#origin,
         ...inventoryFields,
       },
     });
@@ -150,7 +154,7 @@ export class LeaderStream {
    * welcome message.
    */
   sendNotReadyHello(reason: string): void {
-    this.#send({ hello: { unable: reason, relay: this.#relay } });
+    this.#send({ hello: { unable: reason, ...this.#origin } });
   }
 
   describe(description: NodeDescription): void {
@@ -225,6 +229,8 @@ export class LeaderStream {
 
   #dispatch(message: ManagerMessage): void {
     const { welcome, heartbeat, assignments, reportsTaken, logRequest, logCancel, managers, tunnelRequest } = message;
+    const generation = toGeneration((welcome ?? heartbeat)?.generation);
+    if (generation !== undefined) this.#listener.onGeneration(generation);
     if (welcome != null) {
       this.#hasReceivedWelcome = true;
       this.#spreadMs = welcome.spreadMs ?? 0;

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type * as grpc from "@grpc/grpc-js";
 import { assertPresent } from "../../../base/assert.ts";
 import { never, type Random } from "../../../base/clock.ts";
@@ -7,6 +8,7 @@ import { abortable } from "../../../base/io/abortable.ts";
 import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { limits } from "../../../base/limit.ts";
+import type { Generation } from "../../../model/cluster/generation.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import type { Assignments, TaskReport } from "../../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
@@ -22,6 +24,9 @@ export interface SessionOptions {
   readonly managers: readonly string[];
   /** The address of the last known leader, if any. It is dialed first. */
   readonly leader?: string | undefined;
+  /** The newest generation that this node has followed before this start. */
+  readonly generation?: Generation | undefined;
+  onGenerationChange?(): void;
   readonly dataPathAddress: string;
   readonly random: Random;
   readonly log: Log;
@@ -117,12 +122,22 @@ export class Session {
    * reason.
    */
   #suspension: { readonly reason: string; readonly isReported: boolean } | undefined;
+  #generation: Generation | undefined;
+  /** Until the next session, this leader may have any generation. */
+  #selectedLeader: string | undefined;
   #wake: () => void = () => undefined;
 
   constructor(options: SessionOptions) {
     this.#options = options;
     this.#search = new LeaderSearch(options.managers, options.random);
     if (options.leader !== undefined) this.#search.confirmLeader(options.leader);
+    this.#selectedLeader = options.leader;
+    this.#generation = options.generation;
+  }
+
+  /** The newest generation that this node has followed. No leader of an older generation accepts the node. */
+  get generation(): Generation | undefined {
+    return this.#generation;
   }
 
   /** The address of the current session's leader. Undefined without a session. */
@@ -150,6 +165,8 @@ export class Session {
    */
   switchLeader(leader: string): void {
     if (parseManagerAddress(this.leader ?? "").target === leader) return;
+    // The node's own manager or a user has selected this leader, which is how a mistaken recovery is undone.
+    this.#selectedLeader = leader;
     // Also add the address to the list of managers, so that it is dialed again if the first attempt fails. A hint alone
     // would be tried only once. That is not enough after `swarm reconnect`, because no other manager could then
     // redirect the worker to this address.
@@ -262,7 +279,8 @@ export class Session {
     this.#idleClients.delete(address);
     const localAssignments = this.#reader?.withPartiallyReceivedItems(assignments()) ?? assignments();
     const listener = this.#createListener(() => attempt, new AssignmentReader(localAssignments));
-    const stream = new LeaderStream({ address, client, timeoutMs, listener });
+    const generation = parseManagerAddress(address).target === this.#selectedLeader ? undefined : this.#generation;
+    const stream = new LeaderStream({ address, client, timeoutMs, listener, generation });
     const description = this.#suspension === undefined ? this.#lastDescription?.description : undefined;
     const attempt: SessionAttempt = { address, client, stream, description, abortController: new AbortController() };
     this.#attempts.set(address, attempt);
@@ -318,6 +336,11 @@ export class Session {
       ...tunnels,
       topics,
       onWelcome: () => this.#onWelcome(attempt(), reader),
+      onGeneration: (generation) => {
+        if (isDeepStrictEqual(generation, this.#generation)) return;
+        this.#generation = generation;
+        this.#options.onGenerationChange?.();
+      },
       onLeaderSuspect: () => this.#wake(),
       // A relayed attempt would reach the same leader and replace the session, which would interrupt its channels.
       onLeaderRecovered: () => {
@@ -353,6 +376,7 @@ export class Session {
     }
     this.#cancelAttempts(this.#listOtherAttempts(attempt), `${address} is the leader`);
     this.#currentAttempt = attempt;
+    this.#selectedLeader = undefined;
     this.#reader = reader;
     this.#search.markConnected(performance.now());
     this.#spreadMs = 0;

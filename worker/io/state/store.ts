@@ -5,6 +5,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
+import type { Generation } from "../../../model/cluster/generation.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
 import { parseStateFile, type StateFile, toStoredItems } from "../../compat/state-file.ts";
 import { Journal } from "./journal.ts";
@@ -17,6 +18,8 @@ export interface SavedState {
   readonly managers: readonly string[];
   /** All addresses that a leader has ever listed as managers. Only `managers` decides whether they are dialed. */
   readonly listedManagers?: readonly string[] | undefined;
+  /** See `Session.generation`. */
+  readonly generation?: Generation | undefined;
   /** The run of the engine in which the worker last checked all containers. See `Engine.identifyRun`. */
   readonly engineRun?: string | undefined;
   /** The IDs of images pulled for tasks, with the time that each was last needed. */
@@ -75,8 +78,16 @@ export class StateStore {
     } = file.hasJournal ? fromJournalEntries(await this.#journal.load()) : file;
     const proxyFiles = (proxyItems.length > 0 && (await this.#proxyFiles?.load())) || [];
     const byKey = new Map([...assignments, ...proxyItems, ...proxyFiles].map((item) => [getItemKey(item), item]));
-    const { managers, listedManagers, engineRun } = file;
-    return { assignments: byKey, reports, images, managers, ...(listedManagers && { listedManagers }), engineRun };
+    const { managers, listedManagers, generation, engineRun } = file;
+    return {
+      assignments: byKey,
+      reports,
+      images,
+      managers,
+      ...(listedManagers && { listedManagers }),
+      ...(generation && { generation }),
+      engineRun,
+    };
   }
 
   /** Sets the function that provides the state to save. The function is called for each write. */
@@ -116,9 +127,10 @@ export class StateStore {
     }
   }
 
-  async #writeToDisk({ assignments, reports, images, managers, listedManagers, engineRun }: SavedState): Promise<void> {
+  async #writeToDisk(saved: SavedState): Promise<void> {
+    const { assignments, reports, images, managers, listedManagers, generation, engineRun } = saved;
     const state = { ...toStoredItems(assignments), reports, images };
-    const header = { version: 1, nodeId: this.#nodeId, managers, listedManagers, engineRun } as const;
+    const header = { version: 1, nodeId: this.#nodeId, managers, listedManagers, generation, engineRun } as const;
     if (this.#isClosing && getTotalConfigBytes(state.assignments) <= maxFileBytes) {
       await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
       await this.#journal.remove();
