@@ -62,3 +62,18 @@ test("batches new tasks into fewer rule updates when the node has many container
   expect(nft.mock.lastCall?.[0]).toContain("10.0.1.49");
   await sandboxes.stop();
 });
+
+test("replaces the table of a container that seemed new but has one", async () => {
+  const log = vi.fn();
+  nft.mockImplementationOnce(() => {
+    throw new Error("Could not process rule: File exists");
+  });
+  vi.spyOn(NetworkStack.prototype, "hasTables").mockResolvedValue(false);
+  const services = [{ address: "10.0.1.2", backends: [{ address: "10.0.1.10" }] }];
+  const sandboxes = new Sandboxes({ getServices: () => services, log });
+  sandboxes.expect(sandbox);
+  await sandboxes.ready(sandbox);
+  expect(log).not.toHaveBeenCalled();
+  expect(nft.mock.lastCall?.[0]).toMatch(/delete table.*10\.0\.1\.10/s);
+  await sandboxes.stop();
+});

@@ -219,14 +219,17 @@ export class Sandboxes {
     before: AppliedRules | undefined,
     services: readonly VirtualService[],
   ): Promise<void> {
-    const change = before === undefined || before.isNew ? undefined : this.#scripts.change(before.services, services);
-    if (change === "") return;
+    const change =
+      before?.isNew === true
+        ? this.#scripts.write(services, true)
+        : before && this.#scripts.change(before.services, services);
+    if (change === "" && before?.isNew !== true) return;
     try {
       if (change !== undefined) return await stack.nft(change);
     } catch {
-      // A process in the container changed or flushed the table, so the whole table is rewritten.
+      // A process in the container changed the table, or a container that seemed new has one. It is rewritten as a whole.
     }
-    await stack.nft(this.#scripts.write(services, before?.isNew === true));
+    await stack.nft(this.#scripts.write(services, false));
     const hadIpv6 =
       before === undefined ? await stack.hasTables([vipTable6]) : getFamilies(before.services).includes(6);
     if (hadIpv6 && !getFamilies(services).includes(6)) await stack.nft(vipTable6DeletionScript);
