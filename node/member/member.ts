@@ -1,6 +1,7 @@
 import { rm } from "node:fs/promises";
 import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
+import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
 import type { CommitListener, ForwardedRequest, ForwardedResponse } from "../../manager/api/backend.ts";
 import type { Manager, ManagerOptions } from "../../manager/io/manager.ts";
 import { getManagerAddresses } from "../../manager/io/membership/addresses.ts";
@@ -27,7 +28,13 @@ import { AddressMonitor } from "./address-monitor.ts";
 import { AttachmentClient } from "./attachment-client.ts";
 import { findEviction } from "./eviction.ts";
 import { RoleReconciler } from "./role-reconciler.ts";
-import { describeUnusableLog, formatRejoinMessage, setRaftLogAside, storeIdentityWithLog } from "./unusable-log.ts";
+import {
+  describeUnusableLog,
+  formatRejoinMessage,
+  removeExpiredLog,
+  setRaftLogAside,
+  storeIdentityWithLog,
+} from "./unusable-log.ts";
 import type { StartWorker, WorkerHandle } from "./worker-handle.ts";
 
 export interface MemberOptions {
@@ -53,6 +60,7 @@ export interface MemberOptions {
 
 /** The timeout is long enough to cover a leader election, which takes a second or two. */
 const leaderTimeoutMs = 15_000;
+const oldLogCheckMs = 3_600_000;
 
 /**
  * This node's membership in a swarm. Starts and stops the worker component and, if the node has the manager role, the
@@ -168,6 +176,7 @@ export class Member {
     if (this.#manager !== undefined) this.#autolock.follow(this.#manager.store);
     this.#roles.reconcile();
     this.#joinNewerGeneration();
+    this.#runInBackground("delete the old Raft log", () => this.#expireOldLog());
     this.#runInBackground("check the addresses", () => this.addresses.run());
     this.#runInBackground("renew the certificate", () => this.certificates.renewal.run());
     this.#runInBackground("replace the certificate", () => this.certificates.replaceExposedKey());
@@ -455,6 +464,14 @@ export class Member {
     const { stateDir, log } = this.#options;
     if (this.identity.raft?.replacedBy === undefined || !(await hasRaftLog(stateDir))) return;
     log.warn("keeping the Raft log of the replaced cluster", { oldLog: await setRaftLogAside(stateDir) });
+  }
+
+  async #expireOldLog(): Promise<void> {
+    const { stateDir, clock, log } = this.#options;
+    const warn = (error: unknown) => log.warn("failed to delete the old Raft log", { reason: getErrorMessage(error) });
+    for (; ; await waitCoalesced(oldLogCheckMs, this.#stopped.signal))
+      if (this.identity.role === "worker" && (await removeExpiredLog(stateDir, clock.now()).catch(warn)) === true)
+        log.info("deleted the Raft log of the replaced cluster");
   }
 
   async #stopManager(): Promise<void> {

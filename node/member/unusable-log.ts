@@ -1,6 +1,8 @@
-import { copyFile, rename, rm } from "node:fs/promises";
+import { copyFile, rename, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
+import type { Instant } from "../../base/clock.ts";
 import { syncDirectory } from "../../base/io/durable-directory.ts";
+import { ignoreMissingFile } from "../../base/io/missing-file.ts";
 import type { DamagedError } from "../../raft/io/errors.ts";
 import { getStatePaths } from "../state/identity.ts";
 
@@ -34,6 +36,18 @@ export async function setRaftLogAside(stateDir: string): Promise<string> {
   await rename(raft, oldRaft);
   await syncDirectory(stateDir);
   return oldRaft;
+}
+
+/** A mistaken recovery is noticed within days, and a worker must not keep the cluster's secrets and keys forever. */
+const workerLogRetentionMs = 7 * 24 * 3_600_000;
+
+/** Returns true if it has deleted the log that was set aside. */
+export async function removeExpiredLog(stateDir: string, now: Instant): Promise<boolean> {
+  const { oldRaft } = getStatePaths(stateDir);
+  const stats = await ignoreMissingFile(stat(oldRaft));
+  if (stats === undefined || now - stats.ctimeMs < workerLogRetentionMs) return false;
+  await rm(oldRaft, { recursive: true, force: true });
+  return true;
 }
 
 /** The log is unreadable without the keys in the identity file, and a role change discards those keys. */

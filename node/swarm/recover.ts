@@ -119,9 +119,10 @@ async function requireLostQuorum(manager: Manager | undefined): Promise<Cluster>
   // The others may have a leader that cannot reach this manager, and the recovery would replace that leader.
   const probe = manager.hasLeader ? undefined : await probeManagers(manager, AbortSignal.timeout(recoveryTimeoutMs));
   if (probe?.Others.every(({ HasLeader }) => !HasLeader) === true) return cluster;
-  throw new SkeinError("BAD_REQUEST", {
-    reason:
-      "cannot force a new cluster while the swarm has a leader. To remove a manager that has failed permanently, run " +
-      "`docker node demote` and `docker node rm`",
-  });
+  // With one voter, the other manager is the leader, which cannot be demoted.
+  const advice =
+    members.filter(({ learner }) => !learner).length === 1
+      ? "If the leader has just failed, try again in a few seconds"
+      : "To remove a manager that has failed permanently, run `docker node demote` and `docker node rm`";
+  throw new SkeinError("BAD_REQUEST", { reason: `cannot force a new cluster while the swarm has a leader. ${advice}` });
 }
