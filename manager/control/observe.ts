@@ -48,6 +48,16 @@ function observeStatus(draft: Draft, node: Node, observed: Observation & { kind:
     ...(description === undefined ? {} : { description }),
   };
   if (JSON.stringify(next) !== JSON.stringify(node)) draft.put("node", next);
+  if (state === "ready") recordRejoin(draft, node.id, now);
+}
+
+function recordRejoin(draft: Draft, nodeId: NodeId, now: Instant): void {
+  const cluster = draft.cluster();
+  const all = cluster?.replacedManagers ?? [];
+  const index = all.findIndex((manager) => manager.nodeId === nodeId && manager.rejoinedAt === undefined);
+  const returned = all[index];
+  if (cluster !== undefined && returned !== undefined)
+    draft.put("cluster", { ...cluster, replacedManagers: all.with(index, { ...returned, rejoinedAt: now }) });
 }
 
 function isHostFault(draft: Draft, task: Task, { state, isInterrupted }: TaskReport): boolean {

@@ -70,15 +70,16 @@ export function storeInventory(draft: Draft, node: Node, inventory: VolumeInvent
     const after = draft.volume(id);
     if (after !== undefined && isRestored) markAsBehind(draft, after, after.mark?.at ?? 0, now);
     else if (after?.mark !== undefined) applyMark(draft, after, after.mark, now);
-    if (before === undefined && (previous === undefined || previous.isOverdue === true))
-      retireIfReplaced(draft, id, now);
+    // A volume that a user creates has no mark, so a new volume with a mark has returned with a restored disk.
+    const hasReturned = previous === undefined || previous.isOverdue === true || volume.mark !== undefined;
+    if (before === undefined && hasReturned) retireIfReplaced(draft, id, now);
     stopTasksIfOutdated(draft, id, now);
   }
 }
 
 /**
- * Recognizes an old copy on a host that has rejoined after the copy's record was dropped. The copy would otherwise be
- * current or outdated, and would block its service or a failover.
+ * Recognizes an old copy on a host that has rejoined or was restored after the copy's record was dropped. The copy
+ * would otherwise be current or outdated, and would block its service or a failover.
  */
 function retireIfReplaced(draft: Draft, id: string, now: Instant): void {
   const copy = draft.volume(id);

@@ -2,7 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import { isPermanentOldCopy } from "../../../model/volume/copy-state.ts";
+import { getOldCopy, isPermanentOldCopy } from "../../../model/volume/copy-state.ts";
 
 export function findRecoveryProblems(view: View, now: Instant): readonly Problem[] {
   return [...findUnconfirmedRestore(view), ...findReturnedManagers(view, now)];
@@ -30,11 +30,13 @@ function findUnconfirmedRestore(view: View): readonly Problem[] {
 const oldCopyAlertMs = 30 * 24 * 3_600_000;
 
 function findReturnedManagers(view: View, now: Instant): readonly Problem[] {
-  return (view.cluster()?.replacedManagers ?? []).flatMap(({ nodeId, at }): readonly Problem[] => {
+  return (view.cluster()?.replacedManagers ?? []).flatMap(({ nodeId, at, rejoinedAt = now }): readonly Problem[] => {
     const node = view.node(nodeId);
     if (node?.status.state !== "ready" || now - at >= oldCopyAlertMs) return [];
     const names = [...view.volumes()]
       .filter((copy) => copy.nodeId === nodeId && isPermanentOldCopy(copy))
+      // A later failover has its own alert.
+      .filter((copy) => (getOldCopy(copy)?.since ?? 0) <= rejoinedAt)
       .map(({ name }) => name);
     if (names.length === 0) return [];
     const name = getHostname(node);

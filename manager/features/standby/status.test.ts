@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { describeFailover } from "../../../client/standby.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
+import { getCopyState } from "../../../model/volume/copy-state.ts";
 import type { Standby } from "../../../model/volume/standby.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
@@ -107,6 +109,43 @@ test("reports the old copies of a replaced manager from its return until their r
   cluster.node("w1").volumes.clear();
   cluster.settle();
   expect(getProblems()).toEqual([]);
+});
+
+test("does not attribute the old copies of a later failover to the return of a replaced manager", () => {
+  const cluster = createCluster();
+  cluster.run({ kind: "setManager", nodeId: asId("w1"), manager: { raftId: 2, address: "w1" } });
+  cluster.run({ kind: "takeOver", nodeId: asId("m1"), manager: { raftId: 3, address: "m1" }, lost: [asId("w1")] });
+  for (const node of ["w1", "w2"]) cluster.setStatus(node, "ready");
+  cluster.leader.now += 1_000;
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.setStatus("w1", "down");
+  cluster.start(id);
+  cluster.end(id);
+  cluster.setStatus("w1", "ready");
+  cluster.settle();
+  const kinds = findProblems(cluster.state, cluster.leader.now).map((problem) => problem.id.split("/")[0]);
+  expect(kinds).toContain("lost-writes");
+  expect(kinds).not.toContain("replaced-manager");
+});
+
+test("treats a removed old copy that returns with a restored disk as an old copy again", () => {
+  const cluster = createCluster();
+  const findCopy = () => cluster.state.volume(volumeId(asId("w1"), "data"));
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.setStatus("w1", "down");
+  cluster.start(id);
+  cluster.end(id);
+  cluster.setStatus("w1", "ready");
+  cluster.settle();
+  const { storeId, decidedAt } = findCopy();
+  cluster.node("w1").volumes.clear();
+  cluster.settle();
+  expect(findCopy()).toBeUndefined();
+  const volumes = [{ name: "data", content: "data", mark: { at: decidedAt, isSuperseded: true } }];
+  cluster.run({ kind: "reportVolumes", nodeId: asId("w1"), inventory: { storeId, volumes } });
+  expect(getCopyState(findCopy()).kind).toBe("old");
 });
 
 test("advises a failover only while the node of the standby copy is available", () => {
