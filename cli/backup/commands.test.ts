@@ -221,6 +221,11 @@ test("`backup ls` shows a service's backups, or the status of all services", asy
   );
 });
 
+test("`backup ls` marks the backups of a replaced manager", async () => {
+  respond({ snapshots: { Backups: [{ ...backup, ID: "b2", IsFromReplacedManager: true }, backup], Warnings: [] } });
+  expect((await run("backup ls db")).stdout).toMatch(/NOTE\nb2 .*made by a replaced manager\nb1 .*0123abcd *\n$/);
+});
+
 test("`backup ls` warns if the list may be incomplete", async () => {
   respond({ snapshots: { Backups: [backup], Warnings: ["failed to read w2"] } });
   expect(await run("backup ls -q db")).toEqual({ exitCode: 0, stdout: "b1\n", stderr: "Warning: failed to read w2\n" });

@@ -96,6 +96,7 @@ function buildStatusListing(statuses: readonly BackupStatus[], now: number): Lis
 
 function buildBackupListing(backups: readonly BackupSummary[], now: number): Listing {
   const nodesColumn = backups.some(({ Hostnames }) => Hostnames !== undefined) ? "\t{{.Nodes}}" : "";
+  const noteColumn = backups.some(({ IsFromReplacedManager }) => IsFromReplacedManager) ? "\t{{.Note}}" : "";
   return {
     titles: {
       ID: "ID",
@@ -107,8 +108,9 @@ function buildBackupListing(backups: readonly BackupSummary[], now: number): Lis
       Repository: "REPOSITORY",
       Snapshots: "SNAPSHOTS",
       Nodes: "ONLY ON",
+      Note: "NOTE",
     },
-    table: `{{.ID}}\t{{.Name}}\t{{.CreatedAt}}\t{{.Created}}\t{{.Mode}}\t{{.Snapshots}}${nodesColumn}`,
+    table: `{{.ID}}\t{{.Name}}\t{{.CreatedAt}}\t{{.Created}}\t{{.Mode}}\t{{.Snapshots}}${nodesColumn}${noteColumn}`,
     rows: backups.map((backup) => ({
       ID: backup.ID,
       Name: formatRunTarget(backup),
@@ -118,6 +120,7 @@ function buildBackupListing(backups: readonly BackupSummary[], now: number): Lis
       Image: backup.Image ?? "",
       Repository: backup.Repository,
       Nodes: backup.Hostnames?.join(", ") ?? "",
+      Note: backup.IsFromReplacedManager ? "made by a replaced manager" : "",
       Snapshots: backup.Snapshots.map(
         ({ ID, Volume }) => `${Volume === undefined ? "" : `${Volume}=`}${ID.slice(0, 8)}`,
       ).join(", "),

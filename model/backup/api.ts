@@ -94,6 +94,8 @@ export interface BackupSummary {
   readonly Repository: string;
   /** Set if only some nodes have the backup in their directory. */
   readonly Hostnames?: readonly string[];
+  /** Set if a replaced manager made the backup after the recovery, so that it lacks the writes of this cluster. */
+  readonly IsFromReplacedManager?: true;
   readonly CreatedAt: string;
   readonly Mode?: BackupMode;
   readonly Image?: string;
