@@ -111,7 +111,8 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
       writeFileSync(file(`${name}_data`), "new");
       // The count stays, because a source of version 0.3 has none that could make the volume outdated.
       const identity = world.path("w1", `${name}_data`, "..", "skein-volume.json");
-      writeFileSync(identity, JSON.stringify({ ...JSON.parse(readFileSync(identity, "utf8")), id: "recreated" }));
+      const ids = { id: "recreated", directoryId: "recreated" };
+      writeFileSync(identity, JSON.stringify({ ...JSON.parse(readFileSync(identity, "utf8")), ...ids }));
       for (const content of [undefined, "data"] as const)
         world.node("w1").engine.volumeStore.set(`${name}_data`, content);
     };
