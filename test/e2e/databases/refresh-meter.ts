@@ -1,41 +1,37 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { assertPresent } from "../../../base/assert.ts";
 import { lab } from "../harness/cluster.ts";
+import type { VolumeDisk } from "./volume-disk.ts";
 
-interface Usage {
-  readonly writtenBytes: number;
+export interface Usage {
+  readonly writtenMb: number;
+  /** Includes the children that have exited, such as rsync. */
   readonly cpuSeconds: number;
+  /** The highest resident memory of skeind since the meter was started. */
+  readonly peakMb: number;
 }
 
 const ticksPerSecond = 100;
 
-function readField(pid: number, file: string, name: string): number {
-  return Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(readFileSync(`/proc/${pid}/${file}`, "utf8"))?.[1]);
-}
-
-/**
- * Both counters include the children that have exited, such as rsync. The written bytes are an upper bound: a kernel with
- * large folios on ext4 counts each dirty folio in full, although it writes only the changed blocks.
- */
-function readUsage(pid: number): Usage {
-  const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
-    .replace(/^.*\) /s, "")
-    .split(" ");
-  const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
-  return { writtenBytes: readField(pid, "io", "write_bytes"), cpuSeconds: ticks / ticksPerSecond };
-}
-
-/** Starts to measure a host's skeind. The returned function describes its usage for each of `count` refreshes. */
-export async function startMeter(host: string): Promise<(count: number) => string> {
+export async function findAgentPid(host: string): Promise<number> {
   const status = (await lab.status()).find(({ name }) => name === host);
-  const pid = assertPresent(status?.skein?.pid ?? undefined, `the PID of skeind on ${host}`);
+  return assertPresent(status?.skein?.pid ?? undefined, `the PID of skeind on ${host}`);
+}
+
+/** Starts to measure a host's skeind, and the disk that only skeind writes to. The returned function reads the totals. */
+export async function startMeter(host: string, disk: VolumeDisk): Promise<() => Promise<Usage>> {
+  const pid = await findAgentPid(host);
   writeFileSync(`/proc/${pid}/clear_refs`, "5"); // Resets the peak of the resident memory.
-  const before = readUsage(pid);
-  return (count) => {
-    const { writtenBytes, cpuSeconds } = readUsage(pid);
-    const written = ((writtenBytes - before.writtenBytes) / count / 1e6).toFixed(1);
-    const cpu = ((cpuSeconds - before.cpuSeconds) / count).toFixed(1);
-    const peak = Math.round((readField(pid, "status", "VmHWM") * 1_024) / 1e6);
-    return `up to ${written} MB written and ${cpu} CPU seconds per refresh, and at most ${peak} MB in skeind`;
+  return async () => {
+    const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
+      .replace(/^.*\) /s, "")
+      .split(" ");
+    const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
+    const peakKibibytes = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]);
+    return {
+      writtenMb: (await disk.readWrittenBytes()) / 1e6,
+      cpuSeconds: ticks / ticksPerSecond,
+      peakMb: (peakKibibytes * 1_024) / 1e6,
+    };
   };
 }

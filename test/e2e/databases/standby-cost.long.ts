@@ -1,6 +1,7 @@
-import { mkdirSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync } from "node:fs";
 import { loadavg } from "node:os";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
@@ -8,7 +9,8 @@ import type { ServiceFailover, StandbyStatus } from "../../../model/api/volume-r
 import { docker, dockerCommand, engine, eventually, lab, skein } from "../harness/cluster.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { execInService, findContainer, query } from "./postgres-client.ts";
-import { startMeter } from "./refresh-meter.ts";
+import { startMeter, type Usage } from "./refresh-meter.ts";
+import { countChangedBytes, evictFiles, listCachedFiles } from "./standby-storage.ts";
 import { type FileSystem, VolumeDisk } from "./volume-disk.ts";
 
 /*
@@ -17,11 +19,14 @@ import { type FileSystem, VolumeDisk } from "./volume-disk.ts";
  */
 
 const fileSystems = (process.env["FILE_SYSTEMS"] ?? "xfs,ext4").split(",") as readonly FileSystem[];
-const allSizes = ["100k", "1GB", "300k", "0.5GB", "5GB"];
+const allSizes = ["300k", "0.5GB", "1GB", "5GB", "100k", "failover"];
 const sizes = process.env["SIZES"]?.split(",") ?? allSizes;
 if (!sizes.every((size) => allSizes.includes(size))) throw new Error(`SIZES: select from ${allSizes.join(",")}`);
-const pgbenchScales = { "0.5GB": 33, "5GB": 333 };
-const measuredRefreshes = 3;
+const pgbenchScales = { "0.5GB": 33, "1GB": 67, "5GB": 333 };
+/** The first two refreshes each fill a generation. */
+const fillingRefreshes = 2;
+/** Fewer refreshes are measured if they are minutes apart. */
+const measured = { refreshes: 3, withinMs: 90_000 } as const;
 const getFilesScript = (directories: number): string =>
   `cd /data; for d in $(seq ${directories}); do mkdir -p $d; for f in $(seq 1000); do echo $f >$d/$f; done; done
 touch /tmp/ready; trap exit TERM; while [ ! -e /tmp/idle ]; do date >1/1; sleep 0.5; done; sleep 1d & wait`;
@@ -60,43 +65,82 @@ async function untilNextRefresh(name: string): Promise<StandbyStatus> {
   return await untilStandby(name, ({ Copy }) => Copy?.CapturedAt !== before.Copy?.CapturedAt);
 }
 
+type Pair<Value> = readonly [source: Value, standby: Value];
+
+interface CostOptions {
+  readonly labels: readonly string[];
+  /** Runs once, when both generations have been filled. */
+  readonly beforeMeasuring?: () => Promise<void>;
+  readonly afterMeasuredRefresh?: () => void;
+}
+
+interface Cost {
+  readonly refreshes: number;
+  readonly longestPauseMs: number;
+  /** The mean of the measured refreshes. */
+  readonly writtenMb: readonly number[];
+  /** Includes the first two refreshes. */
+  readonly addedMemoryMb: readonly number[];
+}
+
 /** Adds a standby copy with the default `max-pause`, and reports what its refreshes cost, or why there are none. */
-async function measureCost(subject: string, name: string, ...labels: readonly string[]): Promise<void> {
-  const startMeters = () => Promise.all([startMeter("w1"), startMeter("w2")]);
+async function measureCost(subject: string, name: string, options: CostOptions): Promise<Cost | undefined> {
   const since = `${Math.floor(Date.now() / 1_000)}`;
-  const [atStart] = await startMeters();
-  report(`${subject}, source without a standby: ${atStart(1).replace(/.*at most /, "")}`);
-  const flags = ["skein.standby=30s", ...labels].flatMap((label) => ["--label-add", label]);
+  const [source, standby] = disks as Pair<VolumeDisk>;
+  const meters = await Promise.all([startMeter("w1", source), startMeter("w2", standby)]);
+  const read = (): Promise<Pair<Usage>> => Promise.all([meters[0](), meters[1]()]);
+  const idle = await read();
+  const flags = options.labels.flatMap((label) => ["--label-add", label]);
   await docker("m1", "service", "update", "-d", "--constraint-rm", "node.hostname==w1", ...flags, name);
   const statuses: StandbyStatus[] = [];
-  let meters = await startMeters();
-  // The first two refreshes each fill a generation.
-  while (statuses.length < 2 + measuredRefreshes) {
-    if (statuses.length === 2) meters = await startMeters();
-    const last = statuses.at(-1)?.Copy?.CapturedAt;
+  let [first, last, deadline] = [idle, idle, Number.POSITIVE_INFINITY];
+  while (statuses.length < fillingRefreshes + measured.refreshes && performance.now() < deadline) {
+    const previous = statuses.at(-1)?.Copy?.CapturedAt;
     const status = await untilStandby(
       name,
-      ({ Copy, Error: error }) => Copy?.CapturedAt !== last || /max-pause/.test(error ?? ""),
+      ({ Copy, Error: error }) => Copy?.CapturedAt !== previous || /max-pause/.test(error ?? ""),
     );
-    if (status.Copy?.CapturedAt === last) {
+    const before = last;
+    last = await read();
+    const usage = `source ${describeUsage(before[0], last[0], 1)}; standby ${describeUsage(before[1], last[1], 1)}`;
+    if (status.Copy?.CapturedAt === previous) {
       const filters = ["--filter", "event=pause", "--since", since, "--until", `${Math.ceil(Date.now() / 1_000)}`];
       const pauses = (await engine("w1", "events", ...filters)).split("\n").filter(Boolean).length;
-      report(`${subject}: ${statuses.length} copies and ${pauses} pauses, then: ${status.Error}`);
-      report(`${subject}, source: ${atStart(statuses.length + 1)}`);
+      report(`${subject}: ${statuses.length} copies and ${pauses} pauses, then: ${status.Error}; ${usage}`);
       expect(pauses).toBeLessThanOrEqual(statuses.length + 1);
-      return;
+      return undefined;
     }
     statuses.push(status);
+    report(`${subject}, refresh ${statuses.length}: pause ${status.PausedMs ?? 0} ms; ${usage}`);
+    if (statuses.length > fillingRefreshes) options.afterMeasuredRefresh?.();
+    if (statuses.length !== fillingRefreshes) continue;
+    [first, deadline] = [last, performance.now() + measured.withinMs];
+    await options.beforeMeasuring?.();
   }
-  report(`${subject}, source: ${meters[0](measuredRefreshes)}`);
-  report(`${subject}, standby: ${meters[1](measuredRefreshes)}`);
+  const refreshes = statuses.length - fillingRefreshes;
+  const sides = [0, 1] as const;
+  for (const side of sides) {
+    const memory = `skeind grew from ${idle[side].peakMb.toFixed(0)} to at most ${last[side].peakMb.toFixed(0)} MB`;
+    const usage = describeUsage(first[side], last[side], refreshes);
+    report(`${subject}, ${side === 0 ? "source" : "standby"}, mean of ${refreshes}: ${usage}; ${memory}`);
+  }
   const times = statuses.slice(1).map(({ Copy }) => Date.parse(Copy?.CapturedAt ?? ""));
   const gaps = times.slice(1).map((time, index) => Math.round((time - (times[index] ?? 0)) / 1_000));
-  const pauseMs = Math.max(...statuses.map(({ PausedMs = 0 }) => PausedMs));
+  const longestPauseMs = Math.max(...statuses.map(({ PausedMs = 0 }) => PausedMs));
   report(
-    `${subject}: longest pause ${pauseMs} ms, intervals ${gaps.join(", ")} s, reported ${statuses.at(-1)?.IntervalSeconds} s`,
+    `${subject}: longest pause ${longestPauseMs} ms, intervals ${gaps.join(", ")} s, reported ${statuses.at(-1)?.IntervalSeconds} s`,
   );
-  if (labels.includes("skein.standby.mode=live")) expect(pauseMs).toBe(0);
+  return {
+    refreshes,
+    longestPauseMs,
+    writtenMb: sides.map((side) => (last[side].writtenMb - first[side].writtenMb) / refreshes),
+    addedMemoryMb: sides.map((side) => last[side].peakMb - idle[side].peakMb),
+  };
+}
+
+function describeUsage(before: Usage, after: Usage, refreshes: number): string {
+  const getMean = (key: keyof Usage): string => ((after[key] - before[key]) / refreshes).toFixed(1);
+  return `${getMean("writtenMb")} MB written in ${getMean("cpuSeconds")} CPU seconds`;
 }
 
 async function createFiles(name: string, directories: number): Promise<void> {
@@ -180,42 +224,66 @@ afterAll(async () => {
   await lab.down();
 });
 
-async function installDisks(type: FileSystem, size: string): Promise<void> {
+async function installDisks(type: FileSystem, size: string, separateVolume?: string): Promise<void> {
   disks = ["w1", "w2"].map((host) => new VolumeDisk(host, type));
-  await Promise.all(disks.map((disk) => disk.install(size)));
+  await Promise.all(disks.map((disk, index) => disk.install(size, index === 0 ? separateVolume : undefined)));
   await eventually("ready nodes", async () => !/Down|Unknown/.test(await docker("m1", "node", "ls")));
 }
 
+if (sizes.includes("300k"))
+  test("measures the live refreshes of 300,000 small files on ext4", { timeout: 3_600_000 }, async () => {
+    await installDisks("ext4", "16G", "uploads");
+    onTestFinished(async () => void (await docker("m1", "service", "rm", "uploads")));
+    await createFiles("uploads", 300);
+    // The sample has files from the volume, the snapshot and both generations. File 1/2 is next to the busy file.
+    const roots = "{uploads/_data,skein-standby-*/_data/uploads,skein-standby-*/_data/[ab]/uploads}";
+    let sample: readonly string[] = [];
+    const cost = await measureCost("ext4, 300,000 files", "uploads", {
+      labels: ["skein.standby=10s", "skein.standby.mode=live"],
+      async beforeMeasuring() {
+        sample = disks.flatMap(({ mountPoint }) => globSync(`${mountPoint}/${roots}/*1/2`));
+        expect(sample).toHaveLength(4 * 30);
+        await evictFiles(sample);
+      },
+    });
+    expect(cost?.longestPauseMs).toBe(0);
+    for (const addedMb of cost?.addedMemoryMb ?? []) expect.soft(addedMb, "added memory").toBeLessThanOrEqual(100);
+    expect(await listCachedFiles(sample), "unchanged files that were read").toEqual([]);
+    for (const path of sample) readFileSync(path);
+    expect(await listCachedFiles(sample), "files that this test has read").toHaveLength(sample.length);
+  });
+
 for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => sizes.includes(each)))
   test(`measures the refreshes of a ${size} database on ext4`, { timeout: 3_600_000 }, async () => {
-    const name = `pg-${scale}`;
-    await installDisks("ext4", "16G");
-    await create(name, ...postgresCommand);
+    const [name, subject] = [`pg-${scale}`, `ext4, ${size} database`];
+    await installDisks("ext4", "16G", name);
+    onTestFinished(async () => void (await docker("m1", "service", "rm", name)));
+    // These settings keep the initial rows out of the write-ahead log. Later updates are logged as usual.
+    await create(name, ...postgresCommand, "-c", "wal_level=minimal", "-c", "max_wal_senders=0");
     await query("w1", name, "select 1");
-    await execInService(
-      "w1",
-      name,
-      "sh",
-      "-c",
-      `(pgbench -i -q -I dtGp -s ${scale}; touch /tmp/ready) >/dev/null 2>&1 &`,
-    );
+    const fill = `(pgbench -i -q -I dtgp -s ${scale}; psql -c checkpoint; touch /tmp/ready) >/dev/null 2>&1 &`;
+    await execInService("w1", name, "sh", "-c", fill);
     const isFilled = async () => (await execInService("w1", name, "ls", "/tmp")).includes("ready");
     await until({ what: "the tables", timeoutMs: 1_800_000, everyMs: 1_000 }, isFilled);
     expect(await query("w1", name, "select count(*) from pgbench_branches")).toBe(`${scale}`);
     await execInService("w1", name, "sh", "-c", loadScript);
-    await measureCost(`ext4, ${size} database`, name);
-    await docker("m1", "service", "rm", name);
+    let changedBytes = 0;
+    const cost = await measureCost(subject, name, {
+      labels: ["skein.standby=30s"],
+      afterMeasuredRefresh() {
+        changedBytes += countChangedBytes((disks as Pair<VolumeDisk>)[1]);
+      },
+    });
+    // Only the largest database may need more than the default `max-pause`.
+    if (size === "5GB" && cost === undefined) return;
+    const { refreshes, writtenMb } = assertPresent(cost, "the cost of a refresh");
+    const changedMb = changedBytes / refreshes / 1e6;
+    report(`${subject}: ${changedMb.toFixed(1)} MB of changed blocks per refresh`);
+    expect(changedMb).toBeGreaterThan(1);
+    for (const mb of writtenMb) expect.soft(mb, "written MB").toBeLessThanOrEqual(3 * changedMb + 20);
   });
 
-if (sizes.includes("300k"))
-  test("measures the live refreshes of 300,000 small files on ext4", { timeout: 3_600_000 }, async () => {
-    await installDisks("ext4", "16G");
-    await createFiles("uploads", 300);
-    await measureCost("ext4, 300,000 files", "uploads", "skein.standby.mode=live");
-    await docker("m1", "service", "rm", "uploads");
-  });
-
-if (sizes.includes("100k") || sizes.includes("1GB"))
+if (sizes.includes("100k") || sizes.includes("failover"))
   describe.each(fileSystems)("on %s", (type) => {
     beforeAll(() => installDisks(type, "8G"));
 
@@ -233,7 +301,7 @@ if (sizes.includes("100k") || sizes.includes("1GB"))
         await docker("m1", "service", "rm", name);
       });
 
-    if (!sizes.includes("1GB")) return;
+    if (!sizes.includes("failover")) return;
 
     test("fails a 1 GB database over", async () => {
       const name = `pg-${type}`;

@@ -9,15 +9,17 @@ import { VolumeDisk } from "../volume-disk.ts";
 import { clientImage, databases } from "./databases.ts";
 import { Drill, getJson } from "./drill.ts";
 import { buildDrillImage } from "./images.ts";
+import { stopDuringTransfer } from "./transfer.ts";
 
 /*
  * Takes five real databases through a backup, a verification, a restore, a move and a failover after a power cut. Each
  * database has a standby copy and a client that keeps writing. The drills run concurrently, because they mostly wait
- * for Docker's default health check interval. All databases move to w2, which then loses power once.
+ * for Docker's default health check interval. All databases move to w2, which then loses power once, together with
+ * w1, in the middle of a refresh of a copy on w1.
  */
 
 const directory = mkdtempSync(`${tmpdir()}/skein-drills-`);
-let disk: VolumeDisk | undefined;
+let disks: readonly VolumeDisk[] = [];
 
 /**
  * Returns a function that waits for one drill's work, and then for `action`. The action runs once, after the work of
@@ -36,7 +38,15 @@ function createBarrier(action: () => Promise<unknown>): <Result>(work: Promise<R
 }
 
 const activateTargetAfter = createBarrier(() => docker("m1", "node", "update", "--availability", "active", "w2"));
-const cutPowerAfter = createBarrier(async () => disk?.cutPower());
+const cutPowerAfter = createBarrier(async () => {
+  await stopDuringTransfer("w1");
+  await Promise.all(disks.map((disk) => disk.cutPower()));
+  await lab.start("w1");
+  await eventually("the loss of only w2", async () => {
+    const nodes = await docker("m1", "node", "ls");
+    return /w1 +Ready/.test(nodes) && /w2 +Down/.test(nodes);
+  });
+});
 
 beforeAll(async () => {
   const images: ImageFile[] = [];
@@ -45,15 +55,15 @@ beforeAll(async () => {
   await lab.down();
   await lab.up({ managers: 1, workers: 2, agents: true, images });
   await docker("m1", "node", "update", "--availability", "pause", "w2");
-  disk = new VolumeDisk("w2", "xfs");
-  await Promise.all([disk.install("12G"), ensureImage(lab.host("m1"), client)]);
+  disks = [new VolumeDisk("w1", "ext4"), new VolumeDisk("w2", "xfs")];
+  await Promise.all([...disks.map((disk) => disk.install("16G")), ensureImage(lab.host("m1"), client)]);
   await eventually("ready nodes", async () => !/Down|Unknown/.test(await docker("m1", "node", "ls")));
   mkdirSync(`${directory}/target`);
   const key = await skein("m1", "backup", "target", "add", "--allow-local", "offsite", `${directory}/target`);
   writeFileSync(`${directory}/backup.key`, key);
 });
 afterAll(async () => {
-  await disk?.remove();
+  for (const disk of disks) await disk.remove();
   await lab.down();
   rmSync(directory, { recursive: true });
 });
