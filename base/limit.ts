@@ -48,6 +48,8 @@ export const limits = {
   /** Maximum number of tasks placed per planning cycle. The next cycle places the rest. */
   placementsPerCycleMax: 5_000,
   requestBytesMax: 16 * 1024 * 1024,
+  /** Maximum total size of the large request bodies that a node holds at a time. Further requests wait. */
+  concurrentRequestBytesMax: 64 * 1024 * 1024,
   /**
    * Large list responses are serialized in batches, one batch per event loop iteration. This limit and the next one cap
    * the number of objects and JSON characters in a batch, so that a batch takes about 5 ms.

@@ -17,6 +17,7 @@ import { createPassThrough, writeRawError } from "../engine/pass-through.ts";
 import type { EngineRouter } from "../engine/router.ts";
 import { addDigestHeader, isIdempotent } from "../forwarding/idempotency.ts";
 import { checkVersion, splitUrl, splitVersion } from "./api-version.ts";
+import { limitConcurrentBodies } from "./body-budget.ts";
 import { pageNotFound, toErrorResponse } from "./error-response.ts";
 import { createMatcher } from "./match-route.ts";
 import { type CertificateSource, createTlsServer } from "./tls-server.ts";
@@ -274,6 +275,7 @@ function registerRoutes(
     done(null, body),
   );
   acceptUploads(app);
+  limitConcurrentBodies(app, ({ raw }) => authenticate(raw).name);
   const handler = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
     const cancellation = new AbortController();
     const abort = (): void => cancellation.abort(clientDisconnectedError);

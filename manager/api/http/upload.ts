@@ -6,8 +6,14 @@ import type { Call } from "../call.ts";
 /** Request bodies of this type may have any size, so routes receive them as a stream. */
 export const backupContentType = "application/vnd.skein.backup";
 
+const uploadTypes = [backupContentType, layerContentType];
+
+export function isUpload({ headers }: FastifyRequest): boolean {
+  return uploadTypes.includes(headers["content-type"] ?? "");
+}
+
 export function acceptUploads(app: FastifyInstance): void {
-  app.addContentTypeParser([backupContentType, layerContentType], (_request, payload, done) => done(null, payload));
+  app.addContentTypeParser(uploadTypes, (_request, payload, done) => done(null, payload));
 }
 
 export function getUpload({ body }: FastifyRequest): Pick<Call, "upload"> {

@@ -12,12 +12,19 @@ const count = async (bodies: readonly Uint8Array[]): Promise<number> => bodies.l
 function createFullStore(): readonly [PartStore, readonly string[]] {
   const controller = new AbortController();
   onTestFinished(() => controller.abort());
-  const store = new PartStore(4 * mebibyte, controller.signal);
+  const store = new PartStore(() => 4 * mebibyte, controller.signal);
   return [store, [1, 2, 3, 4].map(() => store.add(shop, body))];
 }
 
-test("takes a sixteenth of the host's memory, up to 512 MiB", () => {
-  expect([1, 4, 64].map((gibibytes) => getBufferBytes(gibibytes * 1024 * mebibyte) / mebibyte)).toEqual([64, 256, 512]);
+test.each([
+  { total: 1_024, available: 600, expected: 300 },
+  { total: 1_024, available: 50, expected: 64 },
+  { total: 2_048, available: 1_500, expected: 512 },
+  { total: 256, available: 0, expected: 32 },
+])("takes $expected MiB if $available of $total MiB are available", ({ total, available, expected }) => {
+  expect(getBufferBytes({ totalBytes: total * mebibyte, availableBytes: available * mebibyte })).toBe(
+    expected * mebibyte,
+  );
 });
 
 test("gives a stack its share when another stack has filled the buffer", async () => {

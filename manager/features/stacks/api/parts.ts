@@ -21,9 +21,19 @@ interface Part extends Owner {
   isInUse: boolean;
 }
 
-/** Returns the size of the buffer on a host with this much memory. */
-export function getBufferBytes(memoryBytes: number): number {
-  return Math.min(512, Math.max(32, Math.floor(memoryBytes / 16 / mebibyte))) * mebibyte;
+interface Memory {
+  readonly totalBytes: number;
+  /** The memory that would be available if the buffer were empty. */
+  readonly availableBytes: number;
+}
+
+/**
+ * Returns the size of the buffer. A deploy needs the size of its parts at least once more, so a deploy above half of the
+ * available memory could not succeed.
+ */
+export function getBufferBytes({ totalBytes, availableBytes }: Memory): number {
+  const bytes = Math.max(totalBytes / 16, availableBytes / 2);
+  return Math.min(512, Math.max(32, Math.floor(bytes / mebibyte))) * mebibyte;
 }
 
 /**
@@ -32,10 +42,10 @@ export function getBufferBytes(memoryBytes: number): number {
  */
 export class PartStore {
   readonly #parts = new Map<string, Part>();
-  readonly #bytesMax: number;
+  readonly #getBytesMax: (heldBytes: number) => number;
 
-  constructor(bytesMax: number, signal: AbortSignal) {
-    this.#bytesMax = bytesMax;
+  constructor(getBytesMax: (heldBytes: number) => number, signal: AbortSignal) {
+    this.#getBytesMax = getBytesMax;
     signal.addEventListener("abort", () => this.#parts.clear());
   }
 
@@ -73,8 +83,9 @@ export class PartStore {
   #selectEvictions(added: Part): readonly Part[] {
     const all = [...this.#parts.values(), added];
     const stacks = Map.groupBy(all, ({ stack }) => stack);
-    const share = this.#bytesMax / stacks.size;
-    let excess = countBytes(all) - this.#bytesMax;
+    const bytesMax = this.#getBytesMax(sum(all.map(({ body }) => body.length)));
+    const share = bytesMax / stacks.size;
+    let excess = countBytes(all) - bytesMax;
     const evicted: Part[] = [];
     if (countBytes(stacks.get(added.stack) ?? []) <= share)
       for (const parts of stacks.values()) {
@@ -104,5 +115,9 @@ function countBytes(parts: readonly Part[]): number {
 
 export function createPartStore({ signal }: ComponentPort): PartStore {
   // The limit of a control group is zero if there is none.
-  return new PartStore(getBufferBytes(Math.min(totalmem(), process.constrainedMemory() || totalmem())), signal);
+  const totalBytes = Math.min(totalmem(), process.constrainedMemory() || totalmem());
+  return new PartStore(
+    (heldBytes) => getBufferBytes({ totalBytes, availableBytes: process.availableMemory() + heldBytes }),
+    signal,
+  );
 }
