@@ -1,3 +1,4 @@
+import { complete } from "../base/pausable.ts";
 import { getCoveringWildcard } from "../model/http/claims.ts";
 import {
   ambiguousPathPattern,
@@ -48,7 +49,10 @@ export interface Resolution {
 export function resolveRequest(state: ProxyState, request: ProxyRequest): Resolution {
   const { host, path } = request;
   const backends = state.routes.map(({ id }) => ({ routeId: id, name: id }));
-  const map = createRouteMap(state, backends);
+  // The entries of other hosts cannot match, and there can be over a million of them.
+  const names = [host, getCoveringWildcard(host)];
+  const routes = state.routes.map((route) => ({ ...route, hosts: route.hosts.filter((name) => names.includes(name)) }));
+  const map = complete(createRouteMap({ ...state, routes }, backends));
   const certificate =
     request.scheme === "https"
       ? findByHost(host, (name) => state.certificates.find((candidate) => candidate.host === name))
@@ -62,7 +66,7 @@ export function resolveRequest(state: ProxyState, request: ProxyRequest): Resolu
   const routeId = findBackend("https");
   const route = state.routes.find(({ id }) => id === routeId);
   const isChallenge = path.startsWith(challengePrefix) && new RegExp(challengePattern).test(path);
-  const responder = isChallenge ? findByHost(host, (name) => map[`${challengeScheme}://${name}/`]) : undefined;
+  const responder = isChallenge ? findByHost(host, (name) => map.get(`${challengeScheme}://${name}/`)) : undefined;
 
   if (request.scheme === "https" && certificate === undefined)
     return { action: { kind: "no-certificate" }, route, certificate };
@@ -117,8 +121,8 @@ function findByHost<Value>(host: string, find: (name: string) => Value | undefin
 }
 
 function findLongestPrefix(map: RouteMap, url: string): string | undefined {
-  const [key] = Object.keys(map)
+  const [key] = [...map.keys()]
     .filter((candidate) => url.startsWith(candidate))
     .sort((left, right) => right.length - left.length);
-  return key === undefined ? undefined : map[key];
+  return key === undefined ? undefined : map.get(key);
 }

@@ -1,3 +1,4 @@
+import type { Pausable } from "../base/pausable.ts";
 import { getAuthKey, getCheckEntry } from "./forward-auth.ts";
 import type { Backend } from "./layout.ts";
 import type { ProxyState } from "./proxy-state.ts";
@@ -5,9 +6,10 @@ import { getOptionEntries, optionKeyPrefix } from "./runtime-options.ts";
 
 /**
  * Maps "scheme://host/path/" to a backend. HAProxy selects the longest key that is a prefix of the request's
- * URL. The map also holds the other settings that change without a reload.
+ * URL. The map also holds the other settings that change without a reload. It has two entries for each host of each
+ * route, which can be over a million, so all work on it can be paused.
  */
-export type RouteMap = Readonly<Record<string, string>>;
+export type RouteMap = ReadonlyMap<string, string>;
 
 export const httpsRedirectBackend = "https-redirect";
 /** The key "acme://host/" selects who responds to the host's ACME challenges. */
@@ -17,37 +19,45 @@ export const challengeResponders = { proxy: "proxy", task: "task" } as const;
 export const outOfServiceKey = "out-of-service";
 export const unreachableKey = "unreachable-route";
 
-export function createRouteMap(
+export function* createRouteMap(
   { routes, isOutOfService, isCutOff }: ProxyState,
   layout: readonly Pick<Backend, "name" | "routeId" | "isRetired">[],
-): RouteMap {
+): Pausable<RouteMap> {
   const backends = new Map(
     layout.filter(({ isRetired }) => isRetired !== true).map(({ routeId, name }) => [routeId, name]),
   );
-  const map: Record<string, string> = isOutOfService === true ? { [outOfServiceKey]: "true" } : {};
-  if (isCutOff === true) map[unreachableKey] = "true";
+  const map = new Map<string, string>();
+  const setAll = (entries: Readonly<Record<string, string>>): void => {
+    for (const [key, value] of Object.entries(entries)) map.set(key, value);
+  };
+  const setIfMissing = (key: string, value: string): void => {
+    if (!map.has(key)) map.set(key, value);
+  };
+  if (isOutOfService === true) map.set(outOfServiceKey, "true");
+  if (isCutOff === true) map.set(unreachableKey, "true");
   for (const route of routes) {
     const { id, hosts, path, isHttps, usesAcme } = route;
     const backend = backends.get(id);
     if (backend === undefined) continue;
-    Object.assign(map, getOptionEntries(route, backend));
+    setAll(getOptionEntries(route, backend));
     for (const host of hosts) {
       const url = `${host}${path === "/" ? "" : path.toLowerCase()}/`;
       // Add an HTTPS entry even for a route without TLS. Otherwise, an HTTPS request for this path would match another
       // route with a shorter prefix, and bypass this route's allow list and authentication.
-      map[`https://${url}`] ??= backend;
-      map[`http://${url}`] ??= isHttps ? httpsRedirectBackend : backend;
+      setIfMissing(`https://${url}`, backend);
+      setIfMissing(`http://${url}`, isHttps ? httpsRedirectBackend : backend);
       const challengeKey = `${challengeScheme}://${host}/`;
       // The certificate of a wildcard is never ordered with an HTTP challenge.
-      if (usesAcme === true && !host.startsWith("*")) map[challengeKey] = challengeResponders.proxy;
-      else map[challengeKey] ??= challengeResponders.task;
+      if (usesAcme === true && !host.startsWith("*")) map.set(challengeKey, challengeResponders.proxy);
+      else setIfMissing(challengeKey, challengeResponders.task);
     }
+    yield;
   }
   for (const { id, authTarget, options: { forwardAuth } = {} } of routes) {
     const backend = authTarget && backends.get(authTarget.routeId);
     if (authTarget === undefined || forwardAuth === undefined || backend === undefined) continue;
-    map[getAuthKey(authTarget.routeId)] = backend;
-    Object.assign(map, getCheckEntry(id, backend, authTarget.host, forwardAuth.path));
+    map.set(getAuthKey(authTarget.routeId), backend);
+    setAll(getCheckEntry(id, backend, authTarget.host, forwardAuth.path));
   }
   return map;
 }
@@ -60,24 +70,49 @@ interface MapCommands {
 }
 
 /** Returns the runtime API commands that turn one map into the other. */
-export function diffRouteMaps(file: string, before: RouteMap, after: RouteMap): MapCommands {
-  const changedKeys = Object.keys(after).filter((key) => before[key] !== after[key]);
-  const removedKeys = Object.keys(before).filter((key) => after[key] === undefined);
+export function* diffRouteMaps(file: string, before: RouteMap, after: RouteMap): Pausable<MapCommands> {
+  const setOptions: string[] = [];
+  const [puts, removals, optionRemovals]: [string[], string[], string[]] = [[], [], []];
   const isOption = (key: string): boolean => key.startsWith(optionKeyPrefix);
-  const put = (key: string): string => `${before[key] === undefined ? "add" : "set"} map ${file} ${key} ${after[key]}`;
-  const remove = (key: string): string => `del map ${file} ${key}`;
-  return {
-    setOptions: changedKeys.filter(isOption).map(put),
-    rest: [
-      ...changedKeys.filter((key) => !isOption(key)).map(put),
-      ...removedKeys.filter((key) => !isOption(key)).map(remove),
-      ...removedKeys.filter(isOption).toReversed().map(remove),
-    ],
-  };
+  yield* forEachEntry(after, (key, value) => {
+    if (before.get(key) !== value)
+      (isOption(key) ? setOptions : puts).push(`${before.has(key) ? "set" : "add"} map ${file} ${key} ${value}`);
+  });
+  yield* forEachEntry(before, (key) => {
+    if (!after.has(key)) (isOption(key) ? optionRemovals : removals).push(`del map ${file} ${key}`);
+  });
+  return { setOptions, rest: puts.concat(removals, optionRemovals.reverse()) };
 }
 
-export function formatRouteMap(map: RouteMap): string {
-  return Object.entries(map)
-    .map(([key, backend]) => `${key} ${backend}\n`)
-    .join("");
+export function formatRouteMap(map: RouteMap): Pausable<string> {
+  return joinEntries(map, (key, value) => `${key} ${value}\n`, "");
+}
+
+/** Returns the map as a JSON object. */
+export function* stringifyRouteMap(map: RouteMap): Pausable<string> {
+  return `{${yield* joinEntries(map, (key, value) => `${JSON.stringify(key)}:${JSON.stringify(value)}`, ",")}}`;
+}
+
+function* joinEntries(
+  map: RouteMap,
+  format: (key: string, value: string) => string,
+  separator: string,
+): Pausable<string> {
+  const [chunks, items]: [string[], string[]] = [[], []];
+  yield* forEachEntry(map, (key, value) => {
+    if (items.length === entriesPerStep) chunks.push(items.splice(0).join(separator));
+    items.push(format(key, value));
+  });
+  return [...chunks, items.join(separator)].join(separator);
+}
+
+const entriesPerStep = 1_000;
+
+function* forEachEntry(map: RouteMap, visit: (key: string, value: string) => void): Pausable<void> {
+  let count = 0;
+  for (const [key, value] of map) {
+    visit(key, value);
+    count += 1;
+    if (count % entriesPerStep === 0) yield;
+  }
 }

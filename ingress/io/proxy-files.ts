@@ -10,11 +10,13 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { runInSlices } from "../../base/io/slices.ts";
+import type { Pausable } from "../../base/pausable.ts";
 import { formatAllowList, getAllowListFile } from "../allow-list.ts";
 import { certificateListFile, formatCertificateEntry, renderBackends, routeMapFile } from "../haproxy-config.ts";
 import type { Layout } from "../layout.ts";
 import type { ProxyCertificate } from "../proxy-state.ts";
-import { formatRouteMap, type RouteMap } from "../route-map.ts";
+import { formatRouteMap, type RouteMap, stringifyRouteMap } from "../route-map.ts";
 import type { HaproxyProcessOptions } from "./haproxy-process.ts";
 import { luaSources } from "./lua-sources.ts";
 
@@ -38,6 +40,8 @@ export interface Snapshot {
 export interface AppliedSnapshot extends Snapshot {
   readonly workerPid: number;
 }
+
+type SavedSnapshot = Omit<AppliedSnapshot, "routeMap"> & { readonly routeMap: Readonly<Record<string, string>> };
 
 /**
  * Manages HAProxy's configuration files. The files are updated even when a change is applied through the runtime API,
@@ -68,7 +72,14 @@ export class ProxyFiles {
     return `${this.configDirectory}/${hash("sha256", host).slice(0, 32)}.pem`;
   }
 
-  write({ frontend, layout, routeMap, grpcHosts }: Snapshot, certificates: readonly ProxyCertificate[]): void {
+  write(snapshot: Snapshot, certificates: readonly ProxyCertificate[]): Promise<void> {
+    return runInSlices(this.#write(snapshot, certificates));
+  }
+
+  *#write(
+    { frontend, layout, routeMap, grpcHosts }: Snapshot,
+    certificates: readonly ProxyCertificate[],
+  ): Pausable<void> {
     if (!existsSync(this.runDirectory)) this.#createDirectories();
     const directory = this.configDirectory;
     const files = new Map(certificates.map(({ host, pem }) => [this.getCertificateFile(host), pem]));
@@ -82,9 +93,12 @@ export class ProxyFiles {
       if (errorPage !== undefined) files.set(`${directory}/${errorPage.file}`, errorPage.html);
     }
     for (const [file, source] of scripts) files.set(`${directory}/${file}`, source);
-    files.set(`${directory}/${routeMapFile}`, formatRouteMap(routeMap));
+    files.set(`${directory}/${routeMapFile}`, yield* formatRouteMap(routeMap));
     files.set(this.configFile, frontend + renderBackends(layout, directory));
-    for (const [path, content] of files) if (this.#contents.get(path) !== content) this.#replace(path, content);
+    for (const [path, content] of files) {
+      yield;
+      if (this.#contents.get(path) !== content) this.#replace(path, content);
+    }
     this.#usedPaths = new Set(files.keys());
   }
 
@@ -103,16 +117,24 @@ export class ProxyFiles {
    */
   loadApplied(): AppliedSnapshot | undefined {
     try {
-      return JSON.parse(readFileSync(`${this.#directory}/applied.json`, "utf8")) as AppliedSnapshot; // Written below.
+      const saved = JSON.parse(readFileSync(this.#appliedFile, "utf8")) as SavedSnapshot; // Written below.
+      return { ...saved, routeMap: new Map(Object.entries(saved.routeMap)) };
     } catch {
       return undefined;
     }
   }
 
-  saveApplied(snapshot: AppliedSnapshot | undefined): void {
-    const path = `${this.#directory}/applied.json`;
-    if (snapshot === undefined) rmSync(path, { force: true });
-    else writeFileSync(path, JSON.stringify(snapshot), { mode: 0o600 });
+  async saveApplied({ routeMap, ...rest }: AppliedSnapshot): Promise<void> {
+    const text = `{"routeMap":${await runInSlices(stringifyRouteMap(routeMap))},${JSON.stringify(rest).slice(1)}`;
+    writeFileSync(this.#appliedFile, text, { mode: 0o600 });
+  }
+
+  removeApplied(): void {
+    rmSync(this.#appliedFile, { force: true });
+  }
+
+  get #appliedFile(): string {
+    return `${this.#directory}/applied.json`;
   }
 
   remove(): void {

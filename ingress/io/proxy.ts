@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { takeTurns } from "../../base/collections.ts";
 import { getErrorMessage } from "../../base/error.ts";
+import { runInSlices } from "../../base/io/slices.ts";
 import type {
   AccessLogEntry,
   Rejection,
@@ -266,21 +267,19 @@ export class IngressProxy {
       const busySlots = parseBusySlots(await sendCommand(socket, "show servers conn"));
       const change = updateLayout(applied.layout, state.routes, new Set(busySlots.map(({ slot }) => slot)));
       if (change === undefined) return false;
-      const snapshot = this.#createSnapshot(state, change.layout);
+      const snapshot = await this.#createSnapshot(state, change.layout);
       if (snapshot.frontend !== applied.frontend) return false;
       // Only a reload changes the protocols of a certificate that is already loaded.
       if (this.getOutdatedVersion() !== undefined && !isDeepStrictEqual(snapshot.grpcHosts, applied.grpcHosts))
         return false;
-      this.#files.saveApplied(undefined);
-      this.#files.write(snapshot, state.certificates);
+      this.#files.removeApplied();
+      await this.#files.write(snapshot, state.certificates);
       this.#files.removeUnused();
       const loaded = new Map(Object.entries(applied.certificates));
       const steps = this.#listCertificateSteps(state.certificates, snapshot, loaded);
       for (const put of steps.puts.slice(0, certificateBatchSize)) await put();
-      const { setOptions, rest } = diffRouteMaps(
-        `${this.#files.configDirectory}/${routeMapFile}`,
-        applied.routeMap,
-        snapshot.routeMap,
+      const { setOptions, rest } = await runInSlices(
+        diffRouteMaps(`${this.#files.configDirectory}/${routeMapFile}`, applied.routeMap, snapshot.routeMap),
       );
       const allowCommands = diffAllowLists(this.#files.configDirectory, applied.layout, change.layout);
       await runCommands(socket, [...setOptions, ...allowCommands, ...change.enable, ...rest, ...change.disable]);
@@ -289,7 +288,7 @@ export class IngressProxy {
         if (isSuperseded()) break;
         await step();
       }
-      this.#setApplied({ ...snapshot, certificates: Object.fromEntries(loaded), workerPid: applied.workerPid });
+      await this.#setApplied({ ...snapshot, certificates: Object.fromEntries(loaded), workerPid: applied.workerPid });
       return true;
     } catch (error) {
       this.#options.log(`failed to update HAProxy at runtime, reloading it instead: ${getErrorMessage(error)}`);
@@ -342,7 +341,7 @@ export class IngressProxy {
       this.#rejectionReasons.size === 0 ? [] : [...state.routes, ...state.certificates].map(getFingerprint),
     );
     this.#rejectionReasons = new Map([...this.#rejectionReasons].filter(([fingerprint]) => current.has(fingerprint)));
-    this.#files.saveApplied(undefined);
+    this.#files.removeApplied();
     // Save the counters before the reload. Ignore errors, because the HAProxy worker may have died.
     await this.getStatistics().catch(() => undefined);
     const previous = this.#appliedSnapshot;
@@ -371,11 +370,11 @@ export class IngressProxy {
       await this.#findRejectedItems(state, [...acceptedState.routes, ...acceptedState.certificates]);
       acceptedState = this.#withoutRejectedItems(state);
     }
-    const snapshot = this.#createSnapshot(acceptedState, createLayout(acceptedState.routes));
-    this.#files.write(snapshot, acceptedState.certificates);
+    const snapshot = await this.#createSnapshot(acceptedState, createLayout(acceptedState.routes));
+    await this.#files.write(snapshot, acceptedState.certificates);
     this.#files.removeUnused();
     if (previous !== undefined) await this.#accessLog.save(previous);
-    this.#setApplied({ ...snapshot, workerPid: await this.#process.startOrReload() });
+    await this.#setApplied({ ...snapshot, workerPid: await this.#process.startOrReload() });
   }
 
   /** Finds the routes and certificates that HAProxy rejects, by repeatedly splitting the list in half. */
@@ -389,9 +388,9 @@ export class IngressProxy {
     await this.#findRejectedItems(state, items.slice(items.length >> 1));
   }
 
-  #checkConfig(state: ProxyState, routes: readonly ProxyRoute[] = state.routes): Promise<string | undefined> {
-    this.#files.write(this.#createSnapshot(state, createLayout(routes)), state.certificates);
-    return this.#process.checkConfig();
+  async #checkConfig(state: ProxyState, routes: readonly ProxyRoute[] = state.routes): Promise<string | undefined> {
+    await this.#files.write(await this.#createSnapshot(state, createLayout(routes)), state.certificates);
+    return await this.#process.checkConfig();
   }
 
   #withoutRejectedItems(state: ProxyState): ProxyState {
@@ -406,7 +405,7 @@ export class IngressProxy {
     return this.#rejectionReasons.size === 0 ? undefined : this.#rejectionReasons.get(getFingerprint(item));
   }
 
-  #createSnapshot(state: ProxyState, layout: Layout): Snapshot {
+  async #createSnapshot(state: ProxyState, layout: Layout): Promise<Snapshot> {
     const paths = {
       configDirectory: this.#files.configDirectory,
       runtimeSocket: this.#process.runtimeSocket,
@@ -416,14 +415,14 @@ export class IngressProxy {
       frontend: renderFrontend(state, { ...this.#options, ...paths }),
       layout,
       grpcHosts: state.routes.flatMap(({ isHttp2, hosts }) => (isHttp2 === true ? hosts : [])).sort(),
-      routeMap: createRouteMap(state, layout),
+      routeMap: await runInSlices(createRouteMap(state, layout)),
       certificates: Object.fromEntries(state.certificates.map(({ host, pem }) => [host, hash("sha256", pem)])),
     };
   }
 
-  #setApplied(applied: AppliedSnapshot): void {
+  async #setApplied(applied: AppliedSnapshot): Promise<void> {
     this.#appliedSnapshot = applied;
-    this.#files.saveApplied(applied);
+    await this.#files.saveApplied(applied);
   }
 }
 
