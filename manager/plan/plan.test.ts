@@ -3,6 +3,8 @@ import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
+import { createDraft } from "../store/draft.ts";
+import { planPausably } from "./plan.ts";
 import { getVersion, joinCommand, nodeStatus, TestLeader } from "./scenario/leader.ts";
 import { networkSpec, serviceSpec } from "./scenario/spec.ts";
 
@@ -54,6 +56,24 @@ test("creates, moves and removes thousands of tasks within the entry size limit"
   finish(world);
   expect(countAll(world, (task) => task.desiredState !== "remove")).toBe(0);
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
+});
+
+test("can pause the placement of thousands of tasks that stay pending", () => {
+  const countSteps = (replicas: number): number => {
+    const world = cluster(1);
+    world.mustRun({
+      kind: "createService",
+      spec: serviceSpec("web", [
+        `replicas=${replicas}`,
+        "constraint=node.role==manager",
+        "constraint=node.role==worker",
+      ]),
+    });
+    finish(world);
+    const mint = (): never => expect.unreachable("a new task");
+    return [...planPausably(createDraft(world.state), { now: world.now, mint })].length;
+  };
+  expect(countSteps(3_000) - countSteps(1)).toBeGreaterThanOrEqual(6);
 });
 
 test("puts fewer tasks into a Raft entry when they publish many ports", () => {

@@ -104,7 +104,7 @@ export function* planPausably(draft: Draft, options: PlanOptions): Pausable<{ re
   for (const { id, wakeAt } of serviceResults) cache.schedule("service", id, wakeAt);
   if (dirty === "everything" || !draft.empty || due.place.length > 0) {
     yield;
-    cache.schedule("place", "", placePendingTasks(draft, cycle) ? never : options.now);
+    cache.schedule("place", "", (yield* placePendingTasks(draft, cycle)) ? never : options.now);
     for (const id of [...findNewlyBlockedServices(draft), ...findRepairableSets(draft), ...listWaitingRollouts(draft)])
       cache.schedule("service", id, options.now);
   }
@@ -201,7 +201,7 @@ function* reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Pau
     if (update.actions.length > 0) continue;
     const servingService = getServingService(service);
     yield;
-    const result = reconcile(draft, servingService, dirty, context);
+    const result = yield* reconcile(draft, servingService, dirty, context);
     yield;
     if (!applyActions(draft, servingService, result.actions, cycle)) return unfinishedResult;
     markReconciled(draft, cycle.clusterIndex, service, dirty);
@@ -224,12 +224,12 @@ function* reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Pau
   return unfinishedResult;
 }
 
-function reconcile(
+function* reconcile(
   draft: Draft,
   service: ConfiguredService,
   { tasks: allTasks, nodes, cleanSlots }: DirtySlots,
   context: Omit<ReconcileContext, "service">,
-): ReconcileResult {
+): Pausable<ReconcileResult> {
   if (service.removedAt !== undefined) return { actions: setDesiredStates(allTasks, "remove"), wakeAt: never };
   // A new service gets no replica tasks until its release command has succeeded.
   if (isHeld(service) && service.previousSpec === undefined) return noActions;
@@ -240,7 +240,7 @@ function reconcile(
   const mode = getMode(service.spec.Mode);
   switch (mode.kind) {
     case "replicated":
-      return reconcileReplicated({ ...input, cleanSlots, replicas: mode.replicas });
+      return yield* reconcileReplicated({ ...input, cleanSlots, replicas: mode.replicas });
     case "global":
       return reconcileGlobal({ ...input, nodes });
     case "replicated-job":

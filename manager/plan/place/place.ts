@@ -1,5 +1,6 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
+import type { Pausable } from "../../../base/pausable.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { withBlockedReason } from "../../../model/compat/blocked-reason.ts";
 import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
@@ -31,16 +32,18 @@ import { listFailoverHolds } from "./failover-capacity.ts";
 import { excludeCopies, explainSupersededCopy, findSupersededCopies } from "./superseded-copies.ts";
 import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
 
+const tasksPerStep = 500;
+
 /**
  * Assigns a node to each pending task, or records why no node was found. Returns false if the cycle's budget ran out.
  */
-export function placePendingTasks(draft: Draft, cycle: PlanContext): boolean {
+export function* placePendingTasks(draft: Draft, cycle: PlanContext): Pausable<boolean> {
   const { clusterIndex } = cycle;
   allocateMissingAddresses(draft, cycle);
   clusterIndex.heldCapacity.set(listFailoverHolds(draft));
   clusterIndex.queue.wake(clusterIndex.takeChangedHosts());
   do {
-    if (!placeRound(draft, cycle)) return false;
+    if (!(yield* placeRound(draft, cycle))) return false;
     clusterIndex.heldCapacity.set(listFailoverHolds(draft));
     // Repeat, because the tasks just placed may satisfy other tasks' affinity rules.
   } while (clusterIndex.queue.wake(clusterIndex.takeChangedHosts()) || clusterIndex.queue.takeLateTask());
@@ -51,7 +54,7 @@ export function placePendingTasks(draft: Draft, cycle: PlanContext): boolean {
  * Tries once to place each group of pending tasks. A group is deferred as soon as its service has a task on a node, so
  * that every service gets one task before any service gets two. Returns false if the cycle's budget ran out.
  */
-function placeRound(draft: Draft, cycle: PlanContext): boolean {
+function* placeRound(draft: Draft, cycle: PlanContext): Pausable<boolean> {
   const { queue, heldCapacity } = cycle.clusterIndex;
   const failures = new Map<WaitingGroup, PlacementFailure>();
   const deferredGroups: WaitingGroup[] = [];
@@ -64,7 +67,9 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
     const placer = new GroupPlacer(draft, cycle, group, { mayDefer: queued !== undefined });
     try {
       // Held capacity is available to tasks that can run on no other node, including the tasks that it is held for.
-      isDone = group.isPreassigned ? heldCapacity.ignore(() => placer.confirmPreassignedTasks()) : placer.placeAll();
+      isDone = group.isPreassigned
+        ? heldCapacity.ignore(() => placer.confirmPreassignedTasks())
+        : yield* placer.placeAll();
     } catch (error) {
       cycle.errors.add("service", group.serviceId, error);
       continue;
@@ -194,7 +199,7 @@ class GroupPlacer {
   }
 
   /** Returns false if the budget ran out. */
-  placeAll(): boolean {
+  *placeAll(): Pausable<boolean> {
     if (this.#deferIfServed()) return true;
     const first = this.#getOldestTask();
     const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
@@ -205,7 +210,7 @@ class GroupPlacer {
       : [];
     for (const task of tasksBeingReplaced) serviceLoad.leave(task, 1);
     try {
-      return this.#placeTasksInOrder(first, serviceLoad);
+      return yield* this.#placeTasksInOrder(first, serviceLoad);
     } finally {
       for (const task of tasksBeingReplaced) serviceLoad.leave(task, -1);
     }
@@ -215,15 +220,19 @@ class GroupPlacer {
    * Writes one task at a time, so that each placement accounts for the previous placements. Returns false if the budget
    * ran out.
    */
-  #placeTasksInOrder(first: Task, serviceLoad: ServiceLoad): boolean {
+  *#placeTasksInOrder(first: Task, serviceLoad: ServiceLoad): Pausable<boolean> {
     const predecessor = this.isSingleTaskGroup ? this.#cycle.clusterIndex.predecessorOf(first) : undefined;
     const supersededCopies = this.#findSupersededCopies(first);
     const group = excludeCopies(withPredecessor(this.#buildGroup(first), predecessor), supersededCopies);
     const selector = new LastResortSelector(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
     let explanation: Explanation | undefined;
     const volumeLocator = this.#createVolumeLocator(first);
+    let visitedCount = 0;
     for (const { id } of this.#group.inOrder()) {
       if (this.#deferIfServed()) break;
+      // A task that stays pending for the same reason is not written, so the budget does not limit this loop.
+      visitedCount += 1;
+      if (visitedCount % tasksPerStep === 0) yield;
       const waiting = assertPresent(this.#draft.task(id), "a waiting task");
       const task =
         volumeLocator === undefined ? waiting : this.#pinToVolumeNode(waiting, volumeLocator, { group, serviceLoad });

@@ -1,6 +1,7 @@
 import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
+import type { Pausable } from "../../../base/pausable.ts";
 import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
@@ -19,21 +20,23 @@ import { updateSlots } from "./update.ts";
  * Reconciles a replicated service. The goal is `replicas` slots with one live task each. `cleanSlots` are slots that
  * need no action.
  */
-export function reconcileReplicated(
+export function* reconcileReplicated(
   input: ReconcileContext & {
     readonly replicas: number;
     readonly tasks: readonly Task[];
     readonly cleanSlots: CleanSlots;
   },
-): ReconcileResult {
+): Pausable<ReconcileResult> {
   const { service, replicas, tasks, cleanSlots, view, now, disruptionBudget } = input;
   const slots = groupSlotsByNumber(tasks);
+  yield;
   const filledSlots = slots.filter(
     (slot) => slot.wanted.length > 0 || isSuspended(slot) || hasExitedPermanently(slot, service),
   );
   const remaining = replicas - cleanSlots.count;
   const slotsToKeep =
     filledSlots.length <= remaining ? filledSlots : sortByKeepPriority(filledSlots, service).slice(0, remaining);
+  yield;
   const kept = slotsToKeep.toSorted((left, right) => left.number - right.number);
   const usedSlotNumbers = new Set(kept.map(({ number }) => number));
   const vacantSlots = chooseVacantSlots(
@@ -42,13 +45,16 @@ export function reconcileReplicated(
     (number) => usedSlotNumbers.has(number) || cleanSlots.has(number),
   );
   const surplus = kept.length === slots.length ? [] : getSurplusSlots(slots, kept, vacantSlots);
+  yield;
   const evaluations = kept.map((slot) => ({ slot, evaluations: evaluateSlot(slot, input) }));
   if (disruptionBudget.isLimited) {
     disruptionBudget.deduct(surplus.flatMap(({ wanted }) => wanted));
     const lost = evaluations.flatMap((slot) => slot.evaluations).filter(isUnavoidableLoss);
     disruptionBudget.deduct(lost.map(({ task }) => task));
   }
+  yield;
   const repairs = evaluations.map((slot) => repairOrMove(slot, input));
+  yield;
   const steadySlots = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
   const movingSlots = repairs.filter(({ isMoving }) => isMoving).map(({ slot }) => slot);
   const updatableSlots = repairs
@@ -65,6 +71,7 @@ export function reconcileReplicated(
   const isRetryingUpdate = actions.some(
     (action) => action.kind === "start" && action.byUpdate === true && action.restart?.failedOn !== undefined,
   );
+  yield;
   return mergeResults([
     // Start the waiting tasks before the update step runs, because the update may stop one of these tasks in the same
     // cycle.

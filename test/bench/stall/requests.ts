@@ -161,14 +161,19 @@ export const requestKinds: readonly RequestKind[] = [
     limit: limits.serviceTasksMax,
     async send(leader, Replicas) {
       const TaskTemplate = { ContainerSpec: { Image: "busybox" }, Placement: { Constraints: ["node.role==worker"] } };
-      await leader.send("create", "POST", "/services/create", {
-        Name: "web",
-        TaskTemplate,
-        Mode: { Replicated: { Replicas } },
-      });
+      const toScaled = (count: number) => ({ Name: "web", TaskTemplate, Mode: { Replicated: { Replicas: count } } });
+      await leader.send("create", "POST", "/services/create", toScaled(Replicas));
       await leader.waitUntilIdle();
       await leader.send("list tasks", "GET", "/tasks");
       await leader.send("list", "GET", "/services?status=true");
+      const { Version } = JSON.parse(await leader.send("inspect", "GET", "/services/web"));
+      await leader.send(
+        "scale down",
+        "POST",
+        `/services/web/update?version=${Version.Index}`,
+        toScaled(Replicas * 0.9),
+      );
+      await leader.waitUntilIdle();
       await leader.send("remove", "DELETE", "/services/web");
     },
   },
