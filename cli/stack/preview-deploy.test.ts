@@ -93,7 +93,7 @@ test("removes a preview with one command", async () => {
 });
 
 test("counts the certificates of all previews toward one share", async () => {
-  writePreviewFile(`x-skein: { http: { host: "\${SKEIN_PREVIEW}.example.com", tls: auto } }`);
+  writePreviewFile(`x-skein: { http: { host: "\${SKEIN_PREVIEW}-preview.example.com", tls: auto } }`);
   for (const name of ["pr1", "pr2"]) await deploy(`--preview ${name} --detach`);
   expect(listClusterCertificates(cluster.world.state).map(({ owner }) => owner)).toEqual(["previews", "previews"]);
 });
@@ -122,8 +122,16 @@ describe("isolation", () => {
     const { exitCode, stderr } = await deploy("--preview pr42");
     expect(stderr).toContain("Change compose.preview.yml:\n");
     expect(stderr).toContain(message);
+    expect(stderr).not.toContain("to share it");
     expect(exitCode).toBe(1);
     expect(getSpec("shop--pr42_db")).toBeUndefined();
+  });
+
+  test("rejects an unused production host, although it contains the preview's name", async () => {
+    writePreviewFile("x-skein: { http: { host: www.example.com } }");
+    cluster.callAs(pipeline);
+    expect((await deploy("--preview www")).stderr).toContain('host www.example.com lacks the word "preview": set');
+    expect(getSpec("shop--www_web")).toBeUndefined();
   });
 
   test("accepts a volume that is named after its service", async () => {
@@ -133,7 +141,7 @@ describe("isolation", () => {
   });
 
   test("accepts the edits that its errors name", async () => {
-    const route = `x-skein: { http: { host: "\${SKEIN_PREVIEW}.example.com", port: 80, tls: "off" } }`;
+    const route = `x-skein: { http: { host: "\${SKEIN_PREVIEW}.previews.example.com", port: 80, tls: "off" } }`;
     write(
       "compose.yml",
       `services:
@@ -155,9 +163,10 @@ secrets: { key: { name: !reset null } }`,
   });
 
   test("rejects a preview whose name is part of a production host", async () => {
-    expect((await deploy("--preview shop")).exitCode).toBe(0);
-    writePreviewFile("x-skein: {}");
-    expect((await deploy("--preview shop")).stderr).toContain("host shop.example.com belongs to another stack");
+    const route = 'x-skein: { http: { host: docs.preview.example.com, port: 80, tls: "off" } }';
+    write("docs.yml", `services: { web: { image: web, ${route} } }`);
+    expect((await deploy("-c docs.yml docs")).exitCode).toBe(0);
+    expect((await deploy("--preview docs")).stderr).toContain("host docs.preview.example.com belongs to another stack");
   });
 
   test.each([

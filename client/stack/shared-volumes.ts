@@ -9,7 +9,9 @@ import type { Deployment } from "./request.ts";
 
 /** Warns about data that has no stack prefix, and that two stacks from one file would therefore share. */
 export async function listSharedVolumeWarnings(api: Api, deployment: Deployment): Promise<readonly string[]> {
-  const { stack, compose, services } = deployment;
+  const { stack, compose, services, preview } = deployment;
+  // The managers reject such data in a preview, and name another fix.
+  if (preview !== undefined) return [];
   const mounted = services.flatMap(({ spec }) => spec.TaskTemplate.ContainerSpec.Mounts ?? []);
   const isMounted = (source: string): boolean => mounted.some(({ Source }) => Source === source);
   const names = Object.values(compose.volumes ?? {})
