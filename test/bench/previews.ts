@@ -9,7 +9,9 @@ import { cpuSeconds, residentMb } from "./process-cost.ts";
 import type { Row } from "./run.ts";
 
 const previewCount = 20;
-const [settleSeconds, idleSeconds] = [30, 60];
+/** Only these previews are deployed one after another and timed, which keeps the benchmark short. */
+const timedCount = 5;
+const [settleSeconds, idleSeconds] = [15, 30];
 
 /** Measures the time to a preview's first response, and the cost of idle previews on the managers. */
 export async function measurePreviews(): Promise<readonly Row[]> {
@@ -28,7 +30,7 @@ export async function measurePreviews(): Promise<readonly Row[]> {
         "-m",
         "2",
         "-H",
-        `Host: ${name}.shop.test`,
+        `Host: ${name}.preview.shop.test`,
         `http://${leader.address}/hostname`,
       ];
       await until({ what: `a response from ${name}`, timeoutMs: 120_000, everyMs: 50 }, () =>
@@ -43,7 +45,10 @@ export async function measurePreviews(): Promise<readonly Row[]> {
   const before = await measureIdle(pids);
   const names = Array.from({ length: previewCount }, (_, index) => `pr${index + 1}`);
   const seconds: number[] = [];
-  for (const name of names) seconds.push(await deploy(name, "--preview", name));
+  const deployPreview = (name: string): Promise<number> => deploy(name, "--preview", name);
+  for (const name of names.slice(0, timedCount)) seconds.push(await deployPreview(name));
+  for (let start = timedCount; start < previewCount; start += timedCount)
+    await Promise.all(names.slice(start, start + timedCount).map(deployPreview));
   const after = await measureIdle(pids);
   const removal = await measureSeconds(() => skein(["stack", "rm", "--detach=false", `shop--${names[0]}`]));
   await skein(["stack", "rm", "--detach=false", "shop", ...names.slice(1).map((name) => `shop--${name}`)]);
@@ -51,8 +56,8 @@ export async function measurePreviews(): Promise<readonly Row[]> {
   return [
     {
       what: "deploy of a preview to its first response",
-      result: `${sorted[previewCount / 2]} s`,
-      details: `median of ${previewCount}, from ${sorted[0]} to ${sorted.at(-1)} s`,
+      result: `${sorted[Math.floor(timedCount / 2)]} s`,
+      details: `median of ${timedCount}, from ${sorted[0]} to ${sorted.at(-1)} s`,
     },
     { what: "removal of a preview with its volume", result: `${removal.toFixed(1)} s`, details: "" },
     ...["leader", "follower"].map((role, index) => ({
@@ -76,7 +81,7 @@ async function measureIdle(pids: readonly number[]): Promise<readonly string[]> 
 /** A web server with a route, which starts after a service with a volume. The tasks run on the workers. */
 function formatComposeFile(image: string): string {
   const common = { image, stop_signal: "SIGKILL", deploy: { placement: { constraints: ["node.role==worker"] } } };
-  const http = { host: `\${SKEIN_PREVIEW:-www}.shop.test`, port: 80, tls: "off" };
+  const http = { host: `\${SKEIN_PREVIEW:-www}.preview.shop.test`, port: 80, tls: "off" };
   const services = {
     db: { ...common, command: ["sleep", "100000"], volumes: ["data:/data"] },
     web: { ...common, command: ["httpd", "-f", "-h", "/etc"], depends_on: ["db"], "x-skein": { http } },
