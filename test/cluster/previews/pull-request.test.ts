@@ -1,9 +1,11 @@
 import { expect, onTestFinished, test } from "vitest";
+import { omit } from "../../../base/collections.ts";
+import { FakeDocker } from "../../../cli/image/test/fake-docker.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { SignInFixture } from "../access/oidc/fixture.ts";
-import { writeFile } from "./preview-cluster.ts";
+import { getState, writeFile } from "./preview-cluster.ts";
 
-test("a pull request's job signs in, and can deploy and remove a preview but not production", async () => {
+test("a pull request's job signs in, and can build, deploy and remove a preview but not production", async () => {
   const swarm = await SignInFixture.start(1);
   onTestFinished(() => swarm.stop());
   const engine = new FakeEngine();
@@ -21,12 +23,30 @@ test("a pull request's job signs in, and can deploy and remove a preview but not
   const environment = { ACTIONS_ID_TOKEN_REQUEST_URL: `${issuer}/job-token`, ACTIONS_ID_TOKEN_REQUEST_TOKEN: "job" };
   expect(await swarm.logIn({ environment }, "--grant previews")).toMatchObject({ exitCode: 0 });
 
-  writeFile(swarm.cluster, "compose.yml", "services: { web: { image: busybox } }");
-  const deploy = (flags: string) => swarm.inSession(`stack deploy --detach --resolve-image never ${flags}`);
-  expect((await deploy("shop")).stderr).toContain("lacks permission to deploy stack shop");
+  writeFile(swarm.cluster, "Dockerfile", "FROM scratch");
+  writeFile(
+    swarm.cluster,
+    "compose.yml",
+    "services: { web: { build: ., deploy: { update_config: { monitor: 1ms } } } }",
+  );
+  const docker = new FakeDocker(`${swarm.cluster.directory}/fake-docker`);
+  docker.setImage(["base", "change"], process.arch === "x64" ? "amd64" : process.arch);
+  // As in the workflow, the login's context is the current context, and no variable selects an engine.
+  const deploy = (flags: string) =>
+    swarm.user(`stack deploy ${flags}`, { environment: omit(docker.environment, ["DOCKER_HOST"]) });
+  const listImages = () => [...getState(swarm.leader).images()].flatMap(({ owners }) => owners);
+  expect(await deploy("shop")).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/lacks .* stack shop\b/) });
+  expect(listImages()).toEqual([]);
+  docker.takeCalls();
   const { stdout, stderr } = await deploy("--preview pr42 shop");
+  expect(docker.takeCalls().filter((call) => call.includes(" build "))).toEqual([
+    expect.stringMatching(/^context:(default|desktop-linux) build /),
+  ]);
+  expect(listImages()).toMatchObject([{ stack: "shop--pr42", tags: ["shop--pr42_web:latest"] }]);
+  expect(await swarm.mustAdmin("service ls --format {{.Replicas}}"), stderr).toBe("1/1");
   expect(stdout, stderr).toContain("Preview shop--pr42 expires in 3 days\n");
   expect(JSON.parse((await swarm.inSession("access whoami --format json")).stdout).Stacks).toEqual(["shop--*"]);
   expect(await swarm.inSession("stack rm --detach=false shop--pr42")).toMatchObject({ exitCode: 0 });
   expect(await swarm.mustAdmin("service ls --quiet")).toBe("");
+  expect(listImages()).toEqual([]);
 });
