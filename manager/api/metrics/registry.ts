@@ -16,6 +16,7 @@ import type { ManagerBackend, NodeBackend } from "../backend.ts";
 import { parseLenientBoolean } from "../http/query.ts";
 import { countRunning } from "../overview/task-problem.ts";
 import { listVisibleServices } from "../rows.ts";
+import { listMonitoredServices } from "./services.ts";
 
 const hourMs = 3_600_000;
 
@@ -138,11 +139,11 @@ export class Metrics {
       for (const { kind } of getConditions(node)) gauges.condition.set({ node: name, condition: kind }, 1);
       for (const directory of getExhaustedDirectories(node)) gauges.diskFull.set({ node: name, directory }, 1);
     }
-    const services = listVisibleServices(view);
-    gauges.services.set(services.length);
+    gauges.services.set(listVisibleServices(view).length);
     gauges.networks.set([...view.networks()].filter(({ removedAt }) => removedAt === undefined).length);
     gauges.secrets.set([...view.secrets()].length);
     gauges.configs.set([...view.configs()].length);
+    const services = listMonitoredServices(view);
     for (const service of services) this.#readService(view, service);
     for (const stack of new Set(services.flatMap(({ spec }) => spec.Labels[stackLabel] ?? []))) {
       const failed = view.stack(stack)?.revisions.filter(({ kind, state }) => kind !== "import" && state === "failed");

@@ -3,8 +3,8 @@ import { getNodeName } from "../../../../model/node/description.ts";
 import { isReplica } from "../../../../model/release/hold.ts";
 import { isRunning } from "../../../../model/task/task.ts";
 import type { ReadBackend } from "../../../api/backend.ts";
+import { listMonitoredServices } from "../../../api/metrics/services.ts";
 import { formatLabel, renderFamilies } from "../../../api/metrics/text-format.ts";
-import { listVisibleServices } from "../../../api/rows.ts";
 
 interface Sample {
   readonly labels: string;
@@ -13,7 +13,7 @@ interface Sample {
 
 export function renderMetrics(manager: ReadBackend): string {
   const view = manager.view();
-  const tasks = listVisibleServices(view)
+  const tasks = listMonitoredServices(view)
     .flatMap(({ id }) => [...view.tasksOfService(id)])
     .filter((task) => task.status.checks !== undefined && isReplica(task) && isRunning(task));
   const render = (name: CheckName): string => {

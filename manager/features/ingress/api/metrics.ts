@@ -4,13 +4,13 @@ import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
+import { listMonitoredServices } from "../../../api/metrics/services.ts";
 import {
   formatLabel,
   type LabelledSample,
   type MetricFamily,
   renderFamilies,
 } from "../../../api/metrics/text-format.ts";
-import { listVisibleServices } from "../../../api/rows.ts";
 import { type CertificateState, listServiceCertificates } from "./certificates.ts";
 import { ProxyReports } from "./proxies.ts";
 import { queryIngressNodes } from "./query-nodes.ts";
@@ -45,7 +45,7 @@ const proxyFamily: MetricFamily<{ readonly isUp: boolean }> = [
 /** Renders the metrics of certificates and proxies. `includesTraffic` also queries every ingress node's counters. */
 export async function renderMetrics(manager: ManagerBackend, includesTraffic: boolean): Promise<string> {
   const view = manager.view();
-  const services = listVisibleServices(view)
+  const services = listMonitoredServices(view)
     .map(({ id, spec }) => ({ id, label: formatLabel("service", spec.Name), routes: getServiceSettings(spec).routes }))
     .filter(({ routes }) => routes.length > 0);
   if (services.length === 0) return "";

@@ -4,6 +4,7 @@ import { formatTaskName } from "../../../../model/service/service.ts";
 import { getEnforcedMemoryLimit } from "../../../../model/service/unsupported-limits.ts";
 import type { HostUsage, TaskUsage } from "../../../../model/usage/usage.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
+import { isMonitored } from "../../../api/metrics/services.ts";
 import {
   formatLabel,
   type LabelledSample,
@@ -63,7 +64,7 @@ export async function renderMetrics(manager: ManagerBackend, shouldQueryNodes: b
     });
     for (const taskUsage of reply.tasks) {
       const task = view.task(asId(taskUsage.id));
-      if (task?.nodeId !== node.id) continue;
+      if (task?.nodeId !== node.id || !isMonitored(view, task.serviceLabels)) continue;
       const name = formatTaskName(task.serviceName, task.slot, node.id, task.id);
       const labels = `${nodeLabel},${formatLabel("service", task.serviceName)},${formatLabel("task", name)}`;
       tasks.push({ ...taskUsage, labels, memoryLimit: getEnforcedMemoryLimit(task.spec, node) });
