@@ -132,8 +132,8 @@ export function computeDesiredState(
   return {
     ...(rejected.length > 0 && { rejected }),
     ...(proxyBackends.length > 0 && { proxyBackends }),
-    // Any change of `self` reconfigures the routing mesh, which does not depend on DNS names.
-    self: omit(self, ["stackNames"]),
+    // Any change of `self` reconfigures the routing mesh, which does not depend on DNS names or previews.
+    self: omit(self, ["stackNames", "previewIds"]),
     peers: filterByKind(items, "peer").filter((item) => item.nodeId !== self.nodeId),
     networks: new Map(networks),
     ports: filterByKind(items, "port"),

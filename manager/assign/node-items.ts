@@ -9,6 +9,7 @@ import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/no
 import { getTaskRegistryAuth } from "../../model/release/hold.ts";
 import { getAuthForImage } from "../../model/service/registry-auth.ts";
 import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
+import { getPreviewId } from "../../model/stack/preview.ts";
 import {
   type AssignmentItem,
   getItemKey,
@@ -136,6 +137,7 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
   const wantedRole = guard.make(node, () => node.spec.Role) ?? role;
   const imageLimit = guard.make(node, () => parsePercentage(node.spec.Labels[imageLimitLabel] ?? ""));
   const logArchiveBytes = parseLogArchiveSize(cluster.spec.Labels);
+  const previewIds = [...view.stacks()].flatMap((stack) => guard.make(stack, () => getPreviewId(stack)) ?? []).sort();
   const translatedTo = guard.make(node, () => getPeerEncryption(node)?.translatedTo);
   // A widespread condition does not count, because a load balancer could be left without any node.
   const hasNoDataPath = guard.make(node, () =>
@@ -155,6 +157,7 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
     ...(encryption && { encryption: { ...encryption, ...(translatedTo !== undefined && { translatedTo }) } }),
     ...(imageLimit !== undefined && { imageLimit }),
     ...(logArchiveBytes !== undefined && { logArchiveBytes }),
+    ...(previewIds.length > 0 && { previewIds }),
     hasImageStore: true,
     ...(rootMoveMs !== undefined && { trust: { roots: getTrustedRoots(cluster), spreadMs: rootMoveMs } }),
   };

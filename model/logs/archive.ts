@@ -28,6 +28,8 @@ export interface ArchivedLog {
   readonly serviceName: string;
   /** Decides who may read the log. Empty if the service was in no stack, or if its stack is unknown. */
   readonly stack: string;
+  /** Set if the stack was a preview. The log ends with that preview. */
+  readonly previewId?: string;
   /** The timestamps of the first and the last line, in RFC 3339. */
   readonly from: string;
   readonly to: string;

@@ -13,6 +13,7 @@ const archivedLog = objectSchema<Omit<ArchivedLog, "taskId" | "serviceId"> & Rec
     serviceId: name,
     serviceName: name,
     stack: name,
+    previewId: name,
     from: timestamp,
     to: timestamp,
     isTruncated: flag,

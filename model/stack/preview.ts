@@ -2,7 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { stackLabel } from "../labels/affinity.ts";
-import type { StackView } from "./stack.ts";
+import type { Stack, StackView } from "./stack.ts";
 
 /*
  * A preview is a stack named PARENT--NAME whose row has the field `preview`. The name alone means nothing, because
@@ -16,6 +16,8 @@ import type { StackView } from "./stack.ts";
  */
 
 export interface Preview {
+  /** Distinguishes the preview from earlier previews with the same name. */
+  readonly id: string;
   readonly parent: string;
   /** The time from the last deploy to the expiry. Absent while the name is only reserved. */
   readonly lifetimeMs?: number;
@@ -45,6 +47,11 @@ export interface PreviewSummary {
   readonly URLs: readonly string[];
   /** The hostnames of the unavailable nodes that delay the removal. */
   readonly WaitingFor: readonly string[];
+}
+
+/** Returns undefined unless the stack is a preview whose removal has not started. */
+export function getPreviewId(stack: Stack | undefined): string | undefined {
+  return stack?.preview?.removal === undefined ? stack?.preview?.id : undefined;
 }
 
 /** Returns the preview that an object with these labels belongs to. */

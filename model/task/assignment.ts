@@ -51,6 +51,8 @@ export interface SelfItem {
   readonly imageLimit?: number;
   /** The disk space for the logs of removed tasks, if a swarm label sets it. */
   readonly logArchiveBytes?: number;
+  /** The IDs of all previews, if there are any. The node deletes the saved logs of any other preview. */
+  readonly previewIds?: readonly string[];
   /**
    * Set if the leader sends image store assignments. If it is not set, the node never deletes blobs from its image
    * store.
@@ -102,6 +104,8 @@ export interface TaskItem {
   readonly isCommand?: true;
   /** Set together with `isCommand` on a one-off task. */
   readonly isOneOff?: true;
+  /** Set if the task belongs to a preview. */
+  readonly previewId?: string;
   /** See `Task.volumeStoreId`. */
   readonly volumeStoreId?: string;
   /** See `Task.expectedVolumes`. */

@@ -1,5 +1,6 @@
 import { splitPreviewStack } from "../../../base/preview.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
 import { parsePreviewOptions } from "../../../model/parse/preview-options.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { getIdParameter, respondOk } from "../../api/command-route.ts";
@@ -10,6 +11,8 @@ import { coversPreview, withPreviews } from "../../authz/rbac/previews.ts";
 import type { ClusterViews } from "../../authz/rbac/visible-view.ts";
 import { done } from "../../control/check.ts";
 import type { AuditRule, CommandTable } from "../../control/commands/definition.ts";
+import type { Context } from "../../control/context.ts";
+import type { Draft } from "../../store/draft.ts";
 import { deployPreview, type OpenRequest, type PreviewContent, putPreview, reservePreview } from "./open.ts";
 import {
   dropDeletedVolume,
@@ -59,9 +62,10 @@ export const commands: CommandTable<PreviewCommand> = {
     ],
     access: authorizeOpen,
     audit: auditAs("preview reserve"),
-    apply: reservePreview,
+    isCompound: true,
+    apply: afterRemoval(reservePreview),
   },
-  deployPreview: { access: authorizeOpen, audit: "none", apply: deployPreview },
+  deployPreview: { access: authorizeOpen, audit: "none", isCompound: true, apply: afterRemoval(deployPreview) },
   finishPreviewRestore: {
     routes: [
       {
@@ -116,6 +120,16 @@ export const commands: CommandTable<PreviewCommand> = {
     apply: (draft, { id }, context) => forgetPreview(draft, id, context),
   },
 };
+
+/** Finishes the removal of an earlier preview with the same name first, so that the new preview inherits nothing. */
+function afterRemoval<Request extends OpenRequest>(
+  open: (draft: Draft, request: Request, context: Context) => CommandResult,
+): typeof open {
+  return (draft, request, context) => {
+    forgetPreview(draft, request.id, context);
+    return open(draft, request, context);
+  };
+}
 
 function authorizeOpen({ id, options }: OpenRequest, caller: Caller, { all }: ClusterViews): void {
   const parent = splitPreviewStack(id)?.parent;

@@ -1,4 +1,5 @@
 import type { ManagerFeature } from "../feature.ts";
+import { assignments } from "./assignments.ts";
 import { commands } from "./commands.ts";
 import { createPreviewController } from "./io/preview-controller.ts";
 import { checkService } from "./isolation.ts";
@@ -7,4 +8,5 @@ export const managerFeature: ManagerFeature = {
   commands,
   createControllers: (port) => [createPreviewController(port)],
   checkService,
+  assignments,
 };

@@ -17,7 +17,7 @@ import type { Context } from "../../control/context.ts";
 import type { Draft } from "../../store/draft.ts";
 import { rejectOldManagers } from "./compat/old-managers.ts";
 import { createIsolationError, listNameProblems, listServiceProblems } from "./isolation.ts";
-import { hasImages, hasRemains, listAwaitedHosts, listOwnVolumes } from "./remains.ts";
+import { hasImages, listAwaitedHosts, listOwnVolumes } from "./remains.ts";
 import { toPreviewSpec, toRestoreSpecs } from "./specs.ts";
 
 /* Creates and renews previews. */
@@ -134,14 +134,13 @@ function create(draft: Draft, stack: string, now: Instant): Preview {
     throw precondition(
       `stack ${parent} has reached the limit of ${previewsPerStackMax} previews: remove one with "skein stack rm"`,
     );
-  return { parent, renewedAt: now, expiresAt: now };
+  return { id: `${stack}@${now}`, parent, renewedAt: now, expiresAt: now };
 }
 
 /** The removal deletes everything with the stack's name, so a preview must not adopt the objects of an ordinary stack. */
 function requireUnusedName(draft: Draft, stack: string): void {
   const row = draft.stack(stack);
   if (row?.preview !== undefined) {
-    if (!hasRemains(draft, stack)) return;
     const hosts = listAwaitedHosts(draft, stack).join(", ");
     const fix = hosts === "" ? "retry in a moment" : `choose another name, or wait until ${hosts} is back`;
     throw new SkeinError("CONFLICT", { reason: `preview ${stack} is still being removed: ${fix}` });

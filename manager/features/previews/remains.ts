@@ -35,6 +35,7 @@ export function hasImages(view: View, stack: string): boolean {
 export function hasRemains(view: View, stack: string): boolean {
   return (
     [...view.services()].some(({ spec }) => getStackName(spec.Labels) === stack) ||
+    [...view.unfinishedBackupRuns()].some(({ service }) => service?.stack === stack) ||
     listOwnVolumes(view, stack).length > 0 ||
     listAwaitedHosts(view, stack).length > 0
   );

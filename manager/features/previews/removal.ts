@@ -93,6 +93,7 @@ export function dropDeletedVolume(draft: Draft, stack: string, volumeId: string)
 export function forgetPreview(draft: Draft, stack: string, context: Context): CommandResult {
   if (draft.stack(stack)?.preview?.removal === undefined || hasRemains(draft, stack)) return done;
   removeObjects(draft, stack, context);
+  for (const { id, service } of [...draft.backupRuns()]) if (service?.stack === stack) draft.drop("backupRun", id);
   draft.drop("stack", stack);
   return done;
 }

@@ -5,7 +5,7 @@ import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm } from "../harness/rotation.ts";
 import { hasLayer, PushClient } from "../images/push-client.ts";
-import { connect, getState, writeFile } from "./preview-cluster.ts";
+import { connect, getState, listSavedLogs, writeFile } from "./preview-cluster.ts";
 
 /* Expires a preview across a leader change while the node with one of its volumes is down. */
 
@@ -50,6 +50,8 @@ function listRemains(state: View): readonly string[] {
     "layerUploads",
     "stacks",
     "stackSpecs",
+    "backupRuns",
+    "certificates",
   ] as const;
   return tables.filter((table) => JSON.stringify([...state[table]()]).includes("shop--pr42"));
 }
@@ -70,6 +72,9 @@ test("removes all of an expired preview and nothing of production, across a lead
   // The preview has not created this volume, although the name has its prefix.
   await lost.engine.createVolume("shop--pr42_export", {});
   await until("the volumes", async () => [...getState(manager).volumes()].length === 4);
+  for (const { engine } of nodes)
+    for (const name of engine.containers.keys())
+      engine.print(name, "stdout", "a customer's address", "2026-01-02T03:04:05.000000000Z");
   const production = describeProduction(getState(manager));
   const containers = [...kept.engine.containers.keys()].filter((name) => name.startsWith("shop_"));
 
@@ -91,6 +96,7 @@ test("removes all of an expired preview and nothing of production, across a lead
   await until("the end of the removal", async () => getState(manager).stack("shop--pr42") === undefined);
   expect([...getState(manager).volumes()].map(({ name }) => name).sort()).toEqual(["shop--pr42_export", "shop_data"]);
   expect(listRemains(getState(manager))).toEqual(["volumes"]);
+  expect(await listSavedLogs(nodes)).toEqual([]);
   expect(lost.engine.volumeStore.has("shop--pr42_export")).toBe(true);
   expect(nodes.flatMap(({ engine }) => [...engine.containers.keys()])).toEqual(containers);
   expect(describeProduction(getState(manager))).toEqual(production);

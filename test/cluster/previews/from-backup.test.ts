@@ -7,7 +7,7 @@ import { SimulatedNode, SimulatedTarget } from "../../model/storage/simulated-no
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm } from "../harness/rotation.ts";
-import { connect, getState, writeFile } from "./preview-cluster.ts";
+import { connect, getState, listSavedLogs, writeFile } from "./preview-cluster.ts";
 
 /* The managers, the workers and the CLI are real. The replies to the leader's backup queries are simulated. */
 
@@ -67,6 +67,7 @@ async function finishRelease(nodes: readonly TestNode[], service: string): Promi
           node.engine.containers.get(name)?.state === "running",
       ),
   );
+  node.engine.print(name, "stdout", `migrated ${service}`, "2026-01-02T03:04:05.000000000Z");
   node.engine.exit(name, 0);
   return node;
 }
@@ -127,7 +128,16 @@ test("runs a new preview's release command on the parent's newest backup, and hi
   for (const { stderr } of [await pipeline.deploy("--preview pr42"), await pipeline.run("stack rm shop--pr42")])
     expect(stderr).toContain("lacks access to stack shop, whose data preview shop--pr42 contains");
 
+  // A task that is replaced while the preview exists keeps its log.
+  expect(await developer.run("service rm shop--pr42_app")).toMatchObject({ exitCode: 0 });
+  await until("the saved log", async () => (await listSavedLogs(nodes)).includes("shop--pr42_app"));
+  expect((await developer.run("stack logs --all shop--pr42")).stdout).toContain("migrated shop--pr42_app");
+  expect(await developer.run("service rm shop_app")).toMatchObject({ exitCode: 0 });
+
   expect(await developer.run("stack rm --detach=false shop--pr42")).toMatchObject({ exitCode: 0 });
   expect(engine.volumeStore.has("shop--pr42_data")).toBe(false);
+  await expect.poll(() => listSavedLogs(nodes), { timeout: 30_000 }).toEqual(["shop_app"]);
   expect(await pipeline.deploy("--preview pr42 --detach")).toMatchObject({ exitCode: 0 });
+  expect(await pipeline.run("stack logs --all shop--pr42")).toMatchObject({ exitCode: 0, stdout: "" });
+  expect([...getState(manager).backupRuns()].map(({ service }) => service?.name)).toEqual(["shop_app", "shop_app"]);
 });

@@ -1,7 +1,8 @@
-import { writeFileSync } from "node:fs";
+import { globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
+import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { realClock } from "../../../base/io/real.ts";
 import { type Outcome, skein } from "../../../cli/test/session.ts";
 import { createApi } from "../../../manager/api/api.ts";
@@ -9,6 +10,7 @@ import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { createLogger } from "../../../node/log.ts";
+import { readHeader } from "../../../worker/features/logs/archive-file.ts";
 import type { TestCluster, TestNode } from "../harness/cluster.ts";
 
 /** One user of an in-process cluster, who runs the CLI against one manager. */
@@ -37,6 +39,13 @@ export async function connect(cluster: TestCluster, { node }: TestNode, caller: 
 
 export function writeFile(cluster: TestCluster, name: string, text: string): void {
   writeFileSync(join(cluster.directory, name), text);
+}
+
+/** Returns the service of each log archive on the nodes' disks. */
+export async function listSavedLogs(nodes: readonly TestNode[]): Promise<readonly string[]> {
+  const paths = nodes.flatMap(({ stateDir }) => globSync(`${stateDir}/task-logs/*.gz`));
+  const headers = await Promise.all(paths.map((path) => ignoreMissingFile(readHeader(path))));
+  return headers.flatMap((header) => header?.serviceName ?? []);
 }
 
 export function getState({ node }: TestNode): View {

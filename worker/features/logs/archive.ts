@@ -29,6 +29,7 @@ export interface LogArchiveOptions {
   readonly signal: AbortSignal;
   /** Returns the size limit of all archives in bytes, or undefined until the node has assignments. */
   readonly getBudget: () => number | undefined;
+  readonly getPreviewIds?: () => readonly string[] | undefined;
   readonly spaceOf?: typeof getDiskSpace;
 }
 
@@ -101,12 +102,13 @@ export class LogArchive {
     return (request, signal) => (request.tail === "all" ? readAll : readTail)(request, signal);
   }
 
-  /** Deletes the archives that have expired or exceed the budget. */
+  /** Deletes the archives that have expired, belong to a removed preview, or exceed the budget. */
   async prune(): Promise<void> {
     const index = await this.#getIndex();
     const budget = this.#options.getBudget();
     if (budget === undefined) return;
-    const evicted = selectEvictions([...index.values()], { budget, now: this.#getExpiryTime() });
+    const previewIds = this.#options.getPreviewIds?.();
+    const evicted = selectEvictions([...index.values()], { budget, now: this.#getExpiryTime(), previewIds });
     for (const { taskId } of evicted) index.delete(taskId);
     for (const { taskId } of evicted) await rm(this.#getPath(taskId), { force: true });
   }

@@ -5,16 +5,25 @@ export interface StoredArchive extends ArchiveHeader {
   readonly bytes: number;
 }
 
+interface EvictionLimits {
+  readonly budget: number;
+  readonly now: number;
+  readonly previewIds?: readonly string[] | undefined;
+}
+
 /**
- * Selects the archives to delete: those that have expired, and as many more as the budget requires. The stack that uses
- * the most space loses the oldest archive of its largest service, so a crash loop cannot displace other logs.
+ * Selects the archives to delete: those that have expired or whose preview is gone, and as many more as the budget
+ * requires. The stack that uses the most space loses the oldest archive of its largest service, so a crash loop cannot
+ * displace other logs.
  */
 export function selectEvictions(
   archives: readonly StoredArchive[],
-  { budget, now }: { readonly budget: number; readonly now: number },
+  { budget, now, previewIds = [] }: EvictionLimits,
 ): readonly StoredArchive[] {
-  const isExpired = ({ archivedAt }: StoredArchive): boolean =>
-    budget === 0 || now - archivedAt > logArchiveLimits.retentionMs;
+  const isExpired = ({ archivedAt, previewId }: StoredArchive): boolean =>
+    budget === 0 ||
+    now - archivedAt > logArchiveLimits.retentionMs ||
+    (previewId !== undefined && !previewIds.includes(previewId));
   // The minimum size also limits the number of files.
   const getSize = ({ bytes }: StoredArchive): number => Math.max(bytes, Math.ceil(budget / logArchiveLimits.filesMax));
   const getTotal = (group: readonly StoredArchive[]): number => group.reduce((sum, each) => sum + getSize(each), 0);

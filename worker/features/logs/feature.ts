@@ -5,6 +5,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { logArchiveLimits } from "../../../model/logs/archive.ts";
 import type { DaemonLogReply, DaemonLogRequest } from "../../../model/logs/daemon-log.ts";
 import { daemonLogQuery, healthOutputQuery, logArchiveQuery } from "../../../model/parse/node-queries.ts";
+import type { SelfItem } from "../../../model/task/assignment.ts";
 import type { TaskRecord } from "../../io/executor/task-record.ts";
 import type { FeatureHost, WorkerFeature } from "../../io/feature.ts";
 import { label } from "../../naming.ts";
@@ -21,11 +22,16 @@ export interface LogsOptions {
 export function createLogsFeature(host: FeatureHost, options: LogsOptions): WorkerFeature {
   const { engine, clock, log, signal } = host;
   const { nodeId, logArchiveDirectory: directory, readDaemonLog } = options;
-  const getBudget = (): number | undefined => {
+  const getSelf = (): SelfItem | undefined => {
     const self = host.assignments().get("self");
-    return self?.kind === "self" ? (self.logArchiveBytes ?? logArchiveLimits.defaultBytes) : undefined;
+    return self?.kind === "self" ? self : undefined;
   };
-  const archive = new LogArchive({ directory, nodeId, engine, clock, log, signal, getBudget });
+  const getBudget = (): number | undefined => {
+    const self = getSelf();
+    return self && (self.logArchiveBytes ?? logArchiveLimits.defaultBytes);
+  };
+  const getPreviewIds = (): readonly string[] | undefined => getSelf()?.previewIds;
+  const archive = new LogArchive({ directory, nodeId, engine, clock, log, signal, getBudget, getPreviewIds });
   let pruning: Promise<void> = Promise.resolve();
   const prune = (): void => {
     pruning = pruning
@@ -71,5 +77,6 @@ function describeTask({ id, context: { item, container } }: TaskRecord): Removed
     serviceId: asId(labels[label.serviceId] ?? ""),
     serviceName,
     stack: item?.serviceLabels[stackLabel] ?? "",
+    ...(item?.previewId !== undefined && { previewId: item.previewId }),
   };
 }

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
-import { ImageCleaner } from "./cleaner.ts";
+import { disposable, ImageCleaner } from "./cleaner.ts";
 
 /* The fraction of the disk that is used by files other than images. Each of the five images uses another 10%. */
 
@@ -36,6 +36,15 @@ function cleaner(limit: number): ImageCleaner {
 test("removes nothing while disk usage is below the limit", async () => {
   await cleaner(0.9).clean();
   expect(engine.images.size).toBe(5);
+});
+
+test("removes a preview's unused image while disk usage is below the limit, unless the cleanup is disabled", async () => {
+  pulled.set("sha256:app:3", disposable).set("sha256:app:4", disposable);
+  needed.add("app:3");
+  await cleaner(1).clean();
+  expect(engine.images.size).toBe(5);
+  await cleaner(0.95).clean();
+  expect([...engine.images]).toEqual(["app:3", "app:1", "app:2", "by-hand"]);
 });
 
 test("removes the images that have been unused the longest, until disk usage is below the limit", async () => {

@@ -23,6 +23,9 @@ export interface ImageCleanerOptions {
   readonly log: Log;
 }
 
+/** The last use of an image that was pushed for a preview. Such an image is removed even if the disk has space. */
+export const disposable: Instant = -1;
+
 const cleanupIntervalMs = 60_000;
 /** Images are removed until usage is this far below the limit, to leave space for the next image. */
 const diskUsageMargin = 0.05;
@@ -75,16 +78,19 @@ export class ImageCleaner {
     if (pulled.size === 0) return;
     const { directory } = await engine.info();
     const before = await usageOf(directory);
-    if (before <= limit()) return;
+    let needsSpace = before > limit();
+    if (!needsSpace && (limit() >= 1 || ![...pulled.values()].includes(disposable))) return;
     const failures: unknown[] = [];
     const keptImages = new Set(await Promise.all([...neededImages()].map((name) => engine.imageId(name))));
     for (const [image, neededAt] of [...pulled].sort(([, left], [, right]) => left - right)) {
+      if (!needsSpace && neededAt !== disposable) break;
       const isNeededAgain = pulled.get(image) !== neededAt;
       if (keptImages.has(image) || isNeededAgain) continue;
       try {
         // If the image was pushed under several names, remove its tags first. The engine refuses to remove an image
         // that has several tags.
         const names = await engine.imageNames(image);
+        if (names.some((name) => neededImages().has(name))) continue; // A new use does not change `disposable`.
         if (names.length > 1 && names.every(isEngineImageName)) for (const name of names) await engine.untagImage(name);
         await engine.removeImage(image);
       } catch (error) {
@@ -96,7 +102,7 @@ export class ImageCleaner {
       pulled.delete(image);
       const now = await usageOf(directory);
       log("info", "removed an unused image to free disk space", { image, before, now });
-      if (now <= limit() - diskUsageMargin) return;
+      needsSpace &&= now > limit() - diskUsageMargin;
     }
     if (failures.length > 0) throw failures[0];
   }

@@ -3,6 +3,7 @@ import { beforeEach, expect, test } from "vitest";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { taskWith } from "../../test/sample.ts";
+import { disposable } from "./cleaner.ts";
 import { ImageManager } from "./manager.ts";
 
 let engine: MemoryEngine;
@@ -53,4 +54,21 @@ test("leaves no listener on the long-lived abort signal after a pull", async () 
   await images.ensure(taskWith("t1", { Image: "remote:1" }), signal);
   expect(engine.images).toContain("remote:1");
   expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+test("marks a preview's pushed image as disposable, until a task outside a preview uses that image", async () => {
+  const task = app({ storedImage: `sha256:${"a".repeat(64)}` });
+  images = new ImageManager(engine, { now: () => 7 }, (onNewImage) => ({
+    pushed: {
+      async pull() {
+        const name = images.getEngineName(task);
+        engine.images.add(name);
+        onNewImage(`sha256:${name}`);
+      },
+    },
+  }));
+  await countPulls({ ...task, previewId: "1" });
+  expect([...images.pulled.values()]).toEqual([disposable]);
+  await countPulls(task);
+  expect([...images.pulled.values()]).toEqual([7]);
 });

@@ -15,6 +15,7 @@ import type { TaskSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { disposable } from "./cleaner.ts";
 import { ImagePuller } from "./puller.ts";
 import { isRateLimitError } from "./rate-limits.ts";
 import { PullTimeoutError } from "./shared-pull.ts";
@@ -139,11 +140,13 @@ export class ImageManager {
     const pushedImage = getPushedImageDigest(task);
     if (pushedImage === undefined) await rejectStoredImage(this.#engine, image);
     const id = await this.#inspect(this.getEngineName(task));
-    if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
+    this.#setLastUse(id, task);
     if (pushedImage !== undefined) {
       const { pushed } = assertPresent(this.#sources, "the image store");
-      if (id === undefined)
+      if (id === undefined) {
         await this.#retryIfDiskFull(signal, () => pushed.pull({ image, digest: pushedImage }, signal, onStatus));
+        if (task.previewId !== undefined) await this.#recordUse(task);
+      }
     } else if (id === undefined)
       return onStatus(await this.#retryIfDiskFull(signal, () => this.#pullMissingImage(context)));
     else if (this.#needsRefresh(task)) return await this.#refresh(context, id);
@@ -241,8 +244,12 @@ export class ImageManager {
 
   /** Updates the time at which the task's image was last needed, so that the image cleaner does not remove it. */
   async #recordUse(task: TaskItem): Promise<void> {
-    const id = await this.#inspect(this.getEngineName(task));
-    if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
+    this.#setLastUse(await this.#inspect(this.getEngineName(task)), task);
+  }
+
+  #setLastUse(id: string | undefined, task: TaskItem): void {
+    const isDisposable = task.previewId !== undefined && getPushedImageDigest(task) !== undefined;
+    if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, isDisposable ? disposable : this.#clock.now());
   }
 
   /** Waits for the registry's rate limit backoff to expire. Returns false if no backoff was active. */

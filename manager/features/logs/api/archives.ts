@@ -19,8 +19,10 @@ export interface Archives {
 export async function listArchives(manager: ManagerBackend, call: Call, filter: ArchiveFilter): Promise<Archives> {
   const view = manager.view();
   const { stacks } = call.caller;
+  // A preview must not inherit the logs of an earlier stack with its name, which may have had production data.
+  const isCurrent = ({ stack, previewId }: ArchivedLog): boolean => previewId === view.stack(stack)?.preview?.id;
   const isReadable = (log: ArchivedLog): boolean =>
-    matchesArchiveFilter(log, filter) && (stacks === undefined || stacks.includes(log.stack));
+    matchesArchiveFilter(log, filter) && (stacks === undefined || stacks.includes(log.stack)) && isCurrent(log);
   const results = await Promise.all(
     [...view.nodes()].map(async ({ id: nodeId }): Promise<Archives> => {
       const fail = (cause: string): Archives => ({

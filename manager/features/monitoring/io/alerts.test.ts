@@ -246,7 +246,7 @@ test("resolves the outage of a service only when its next task is running", asyn
 test("sends no alert about a preview, but does for an ordinary stack with a similar name", async () => {
   const [meta, failure] = [{ version: 1, createdAt: 0, updatedAt: 0 }, { state: "failed", finishedAt: now } as const];
   const revisions = [{ number: 1, kind: "deploy", createdAt: now, step: 0, stepAt: now, ...failure } as const];
-  const preview = { parent: "shop", renewedAt: now, expiresAt: now + 3_600_000 };
+  const preview = { id: "1", parent: "shop", renewedAt: now, expiresAt: now + 3_600_000 };
   for (const id of ["shop--pr1", "shop--old"]) {
     manager.put("stack", { id, meta, revisions, ...(id === "shop--pr1" && { preview }) });
     const spec = sample.spec(`${id}_web`, { Labels: { "com.docker.stack.namespace": id } });
