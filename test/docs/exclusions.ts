@@ -38,6 +38,10 @@ export const excludedCommands: readonly Exclusion[] = [
     reason: "needs a release site",
     coveredBy: "test/e2e/machines/three-commands.long.ts",
   },
+  {
+    matches: /^curl .*\bhttps?:\/\/(\w+\.example\.com|10\.99\.0\.\d+)\b/,
+    reason: "needs the application, and a domain or address that leads to the cluster",
+  },
   { matches: /^export PATH="\$PWD\/bin:/, reason: "needs a clone", coveredBy: "test/docs/getting-started.long.ts" },
   {
     matches: /^skein swarm reconnect --advertise-addr /,

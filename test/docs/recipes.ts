@@ -42,9 +42,19 @@ export const writeDockerfile =
 const addRoute = (tls: string): string =>
   `docker service update --detach --no-resolve-image --label-add skein.http.host=shop.example.com --label-add skein.http.port=80 --label-add skein.http.tls=${tls}`;
 
+const deployShop = "skein stack deploy --detach --resolve-image never -c compose.yml shop";
+const deployOlderShop =
+  "echo 'services: { old: { image: nginx:1.27 } }' | skein stack deploy --resolve-image never -c - shop";
+/** Replaces the guides' application in a lab, which has no registry. */
+const webServer = `busybox:latest sh -c 'mkdir /www; echo version 1 >/www/index.html; exec httpd -f -p 3000 -h /www'`;
+
 /** Compose examples refer to these files. Each value is a command that creates the file. */
 export const composeFiles: Readonly<Record<string, string>> = {
   "users.txt": 'echo "ann:$(openssl passwd -6 secret)" >users.txt',
+  "token.txt": "echo token >token.txt",
+  "sorry.html": "echo '<h1>Sorry</h1>' >sorry.html",
+  "site.pem":
+    "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=shop -addext subjectAltName=DNS:shop.example.com -keyout - >site.pem",
   "./nginx.conf": "echo 'events {}' >nginx.conf",
   "./html": "mkdir -p html; echo hello >html/index.html",
 };
@@ -68,25 +78,31 @@ export const recipes: readonly Recipe[] = [
   // Add --detach, because in-memory containers never exit, so a job would never complete.
   { matches: /^skein service (create|update) .*\bmigrate\b/, replace: [[/service (create|update)/, "$& --detach"]] },
   {
-    matches: /skein\.affinity=service==db/,
+    matches: /skein\.affinity=service==db|^skein service explain db$/,
     before: [`${createService} --name db ${idleContainer}`],
   },
+  { matches: /^skein stack (deploy --(atomic|prune)|history shop)/, before: [deployOlderShop] },
+  { matches: /^skein stack (ps|stop|export|rm) shop\b/, before: [deployShop] },
+  { matches: /^skein stack history shop/, before: [deployShop.replace(" --detach", "")] },
+  // These engines have no registry, and an unresolved image is a warning.
+  { matches: /^skein stack deploy .*--strict/, replace: [[/--strict/, "$& --resolve-image never"]] },
   {
-    matches: /^skein stack ps shop/,
-    before: ["skein stack deploy --detach --resolve-image never -c compose.yml shop"],
+    matches: /-c compose\.production\.yml/,
+    before: ["echo 'services: { web: { deploy: { replicas: 2 } } }' >compose.production.yml"],
   },
-  {
-    matches: /^skein stack deploy --atomic/,
-    before: ["echo 'services: { old: { image: nginx:1.27 } }' | skein stack deploy --resolve-image never -c - shop"],
-  },
+  { matches: /secret rotate api_token/, before: ["echo old | skein secret create api_token -"] },
   { matches: /^skein node promote w1 w2/, after: ["retry sh -c 'test $(skein node ls | grep -c Reachable) = 2'"] },
   { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(skein service ls -q)"'] },
-  { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
+  { matches: /^skein alert add (--heartbeat )?https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
 
   // Canary updates.
   {
-    matches: /^skein service promote /,
-    before: ["skein service update --no-resolve-image --label-add skein.canary=1 --env-add N=2 web"],
+    matches: /^skein service promote shop_web/,
+    before: [
+      `${createService} --name shop_web ${idleContainer}`,
+      waitUntilRunning("shop_web"),
+      "skein service update --no-resolve-image --label-add skein.canary=1 --env-add N=2 shop_web",
+    ],
   },
 
   // Images.
@@ -107,9 +123,8 @@ export const recipes: readonly Recipe[] = [
   // `tls: auto`.
   { matches: /--label skein\.http\.host=/, after: ["grep ^https://shop.example.com output"] },
   {
-    matches: /^skein route logs .* web$/,
-    before: [`${addRoute("off")} web`],
-    after: ["grep '^http://shop.example.com .* ready$' output"],
+    matches: /^skein route logs .* shop_web$/,
+    before: [`${createService} --name shop_web ${idleContainer}`, `${addRoute("off")} shop_web`],
   },
   {
     matches: /^skein route inspect /,
@@ -201,11 +216,26 @@ export const recipes: readonly Recipe[] = [
     ],
   },
   {
-    matches: /^docker exec -it/,
+    matches: /^docker exec web\.1 /,
     needsLab: true,
-    replace: [[/^docker exec -it .*/, "echo 'echo in-$((6*7)); exit' | script -qec '$&' /dev/null | grep in-42"]],
+    before: [`${createService} --name web ${webServer}`, waitUntilRunning("web")],
   },
-  { matches: /^skein (top|doctor)/, needsLab: true, replace: [[/--egress \S+/, "--egress 10.99.0.11:2376"]] },
+  {
+    matches: /^docker exec agent\.1 /,
+    needsLab: true,
+    replace: [[/app:v1$/, `--no-resolve-image --stop-grace-period 0s ${idleContainer}`]],
+    after: ["docker exec agent.1 grep -E '^node_name = [mw][12]$' /agent.conf"],
+  },
+  {
+    matches: /^docker run --rm --network backend /,
+    needsLab: true,
+    before: [
+      "docker network create --driver overlay --attachable backend",
+      `${createService} --name api --network backend ${webServer}`,
+      waitUntilRunning("api"),
+    ],
+  },
+  { matches: /^skein (top|doctor)/, needsLab: true },
   { matches: /^iptables /, needsLab: true, after: ["iptables -S DOCKER-USER | grep -q ctorigdstport"] },
   {
     matches: /^nsenter .* wg$/,
