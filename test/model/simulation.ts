@@ -286,6 +286,7 @@ export class ClusterSimulation {
     if (this.#replacedRows === undefined || this.#storage === undefined) return;
     const [newerRows, connected, { snapshots }] = [getRows(this.#world), this.#reachableWorkers(), this.#storage];
     const { isStateRestored } = snapshots;
+    const assignments = connected.map(({ text }) => text);
     // A node that has missed the recovery runs its earlier tasks, so only the survival of the data is checked.
     snapshots.isStateRestored = true;
     this.#leadWith(this.#replacedRows);
@@ -300,6 +301,8 @@ export class ClusterSimulation {
       await this.#wait(waitMs);
     }
     await this.#work();
+    for (const [index, { id, text }] of connected.entries())
+      assertInvariant(text === assignments[index], `the replaced manager changed the assignments of ${id}`);
     this.#replacedRows = undefined;
     this.#leadWith(newerRows);
     snapshots.isStateRestored = isStateRestored;

@@ -17,7 +17,7 @@ interface IdentityFile {
   readonly lastRefresh?: RefreshCount;
 }
 
-export type StoredIdentity = VolumeIds & Pick<IdentityFile, "lastRefresh">;
+type StoredIdentity = VolumeIds & Pick<IdentityFile, "lastRefresh">;
 
 const fileName = "skein-volume.json";
 
