@@ -114,6 +114,7 @@ export interface TaskItem {
     readonly hasData: boolean;
     readonly decidedAt: number;
     readonly directoryId?: string;
+    readonly randomId?: string;
     readonly markedAt?: number;
   }[];
   /** The counts of the standby copies of the task's volumes. The task waits while a volume is behind its count. */

@@ -3,6 +3,7 @@ import type { Volume } from "../../../../model/cluster/volume.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { volumeRemovalQuery } from "../../../../model/parse/volume-removal.ts";
 import { getReservation } from "../../../../model/volume/copy-state.ts";
+import { getVolumeIds } from "../../../../model/volume/volume-ids.ts";
 import { type Controller, type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import { findMountingTasks, getAvailability } from "../../../volume/copies.ts";
@@ -78,14 +79,14 @@ function isDeletable(view: IndexedView, copy: Volume): boolean {
 }
 
 function createVolumeJob(port: LeaderPort, stack: string, copy: Volume): Job {
-  const { id, name, nodeId, directoryId, decidedAt = 0, mark } = copy;
+  const { id, name, nodeId, decidedAt = 0, mark } = copy;
   const request = {
     name,
     nodeId,
     isDryRun: false,
     force: true,
     decidedAt: Math.max(decidedAt, mark?.at ?? 0),
-    ...(directoryId !== undefined && { directoryId }),
+    ...getVolumeIds(copy),
   };
   return {
     key: `volume/${id}`,
