@@ -1,8 +1,9 @@
-/* The managers, the CLI and the dashboard describe the services that an automatic rollback has kept in the same words. */
+/* The managers, the CLI and the dashboard describe the services that a rollback has kept in the same words. */
 
 export interface KeptService {
   readonly Name: string;
-  readonly Reason: "image" | "volume";
+  /** `spec`: the service differs from the rollback's target in a way that does not affect its data. */
+  readonly Reason: "image" | "volume" | "spec";
   /** The volumes and host paths that the service writes to. */
   readonly Data: readonly string[];
   /** The volumes and host paths that the service has in the rollback's target. */
@@ -18,13 +19,19 @@ interface Revision {
 }
 
 /** Returns a suffix such as ", except for shop_db" for a rollback that has kept services. */
-export function formatExceptions(kept: readonly KeptService[] = []): string {
+export function formatExceptions(kept: readonly Pick<KeptService, "Name">[] = []): string {
   return kept.length === 0 ? "" : `, except for ${kept.map(({ Name }) => Name).join(", ")}`;
+}
+
+export function formatRollbackCommand(stack: string, to: number, keep: readonly string[] = []): string {
+  return [`skein stack rollback --to ${to}`, ...keep.map((name) => `--keep ${name}`), stack].join(" ");
 }
 
 /** Returns sentences that state what each kept service runs, and how to restore the rest of revision `to`. */
 export function describeKeptServices(stack: string, to: number, kept: readonly KeptService[]): readonly string[] {
   const states = kept.map(({ Name, Reason, Data, PreviousData }) => {
+    if (Reason === "spec")
+      return `Service ${Name} keeps its version from before the deploy, which is not in revision ${to}.`;
     if (Reason === "image")
       return `Service ${Name} keeps its new image, because the previous image may be unable to read the data in ${Data.join(", ")}.`;
     if (PreviousData.length === 0)
@@ -38,12 +45,15 @@ export function describeKeptServices(stack: string, to: number, kept: readonly K
       ? []
       : `Service ${PreviousName} was not restored, because ${Name} has its data. Services that connect to ${PreviousName} by name cannot reach it.`,
   );
-  const hasPreviousData = kept.every(({ Data, PreviousData }) => PreviousData.some((source) => !Data.includes(source)));
-  const command = `skein stack rollback --to ${to} ${stack}`;
+  const withData = kept.filter(({ Reason }) => Reason !== "spec");
+  const hasPreviousData = withData.every(({ Data, PreviousData }) =>
+    PreviousData.some((source) => !Data.includes(source)),
+  );
+  const command = formatRollbackCommand(stack, to);
   const advice = kept.some(({ Reason }) => Reason === "image")
     ? `Fix the cause, and deploy again. Only if the previous image can read the data, run: ${command}`
     : hasPreviousData
-      ? `To return to the previous data, run: ${command}`
+      ? `To return to ${withData.length === 0 ? `all of revision ${to}` : "the previous data"}, run: ${command}`
       : `Fix the cause, and deploy again. To restore the previous version without the new mounts, run: ${command}`;
   return kept.length === 0 ? [] : [...states, ...renames, advice];
 }

@@ -149,7 +149,9 @@ describe("stack deploy", () => {
     await deploy();
     expect((await deploy("--dry-run")).stdout).toMatch(/^keep +image shop_web:latest\nkeep +service shop_web$/m);
     docker.setImage(["base", "v2"]);
-    expect((await deploy("--dry-run")).stdout).toMatch(/^create +image .* 1 of 2 layers\nrestart +service shop_web/m);
+    expect((await deploy("--dry-run")).stdout).toMatch(
+      /^create +image .* 1 of 2 layers\nrestart +service shop_web: .* → shop_web:latest \(new build\)/m,
+    );
     expect(await deploy("--dry-run", "--strict")).toMatchObject({ exitCode: 0 });
     expect(store.uploads).not.toContain("v2");
   });

@@ -37,6 +37,7 @@ interface PushResult {
   readonly reference: string;
   readonly platforms: readonly Platform[];
   readonly isTagDeferred?: boolean | undefined;
+  readonly isPlaceholder?: boolean;
 }
 
 /** Like `pushImage`, but skips both the export and the upload if the cluster already has the image under this name. */
@@ -97,7 +98,7 @@ export function previewPush(context: Context, request: UpdateRequest): Promise<P
     context.terminal.printLine(
       `${"create".padEnd(8)}image ${name}: uploads ${missingDiffIds.length} of ${diffIds.length} layers`,
     );
-    return { reference: `${name}@${ids[0]}`, platforms: configs.map(({ platform }) => platform) };
+    return { reference: `${name}@${ids[0]}`, isPlaceholder: true, platforms: configs.map(({ platform }) => platform) };
   });
 }
 

@@ -144,6 +144,33 @@ test("lists the revision of each service after a failure", async () => {
   expect((await run("stack ls")).stdout).toMatch(/^NAME +SERVICES +STATUS\nshop +3 +revision 2 failed\n$/);
 });
 
+test("names a node that is down, and does not count its tasks", async () => {
+  await deploy(1);
+  cluster.pauseTasks();
+  cluster.play("kill m1");
+  expect(readTable((await deploy(1, "-d")).stdout)).toContain("shop_db|0/1|-|not running (node m1 is down)");
+  expect((await run("stack history --format {{.Running}} shop")).stdout.trim()).toBe("");
+});
+
+test("prints a rollback that returns to the newer database after the older image has failed", async () => {
+  const deployTag = (tag: number) => {
+    const services = { db: { image: `db:${tag}`, volumes: ["data:/data"] }, web: { image: `web:${tag}` } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services, volumes: { data: {} } }));
+    return run("stack deploy --resolve-image=never shop");
+  };
+  for (const tag of [1, 2]) await deployTag(tag);
+  cluster.pauseTasks();
+  const accepted = new Promise<void>((resolve) => cluster.onChange(resolve));
+  const outcome = run("stack rollback --timeout=2s shop");
+  await accepted;
+  cluster.play("wait 2000");
+  const command = /run: skein (.*)\n$/.exec((await outcome).stderr)?.[1] ?? "";
+  cluster.runTasks();
+  expect(await run(`${command} --strict`)).toMatchObject({ exitCode: 0, stderr: "" });
+  expect(["db", "web"].map(getImage)).toEqual(["db:2", "web:1"]);
+  expect((await readHistory())[0]).toBe("4/rollback to 1, except for shop_db/succeeded");
+});
+
 test("lists a service that has left the file, with the revision that deployed it", async () => {
   await deploy(1);
   const services = { api: { image: "api:2" }, db: { image: "db:1", profiles: ["data"] } };
@@ -187,12 +214,20 @@ describe("service promote", () => {
     expect(await run("service promote shop_web")).toMatchObject({ exitCode: 0, stderr });
   });
 
-  test("exits with code 1 if the revision has failed during the pause", async () => {
+  test("is refused if the revision has failed during the pause, until the stack is deployed again", async () => {
     await run("service update -d --env-add HOT=1 shop_worker");
-    const stderr = expect.stringMatching(
-      /updates only service shop_web.*revision 2 of stack shop failed.*--to 1 shop/s,
-    );
+    const stderr = expect.stringContaining("revision 2 of stack shop has ended without success");
     expect(await run("service promote shop_web")).toMatchObject({ exitCode: 1, stderr });
+    const running = [...cluster.world.state.tasks()].filter(({ desiredState }) => desiredState === "running");
+    expect(running.map(({ spec }) => spec.ContainerSpec.Image)).not.toContain("web:2");
+    await deployCanary(2);
+    expect((await run("service promote shop_web")).exitCode).toBe(0);
+    expect(["web", "worker"].map(getImage)).toEqual(["web:2", "worker:2"]);
+  });
+
+  test("does not count a stopping canary task after an abort", async () => {
+    cluster.pauseTasks();
+    expect(readTable((await run("stack rollback -d shop")).stdout)?.[1]).toMatch(/^shop_web\|1\/1\|/);
   });
 
   test("names the dependent service that fails afterwards", async () => {
@@ -223,7 +258,7 @@ test("pauses at a canary, and prints an abort that restores the whole stack", as
 test.each([
   ["db:2", "data"],
   ["db:1", "other"],
-])("prints an abort of only the canary when the database has changed to %s on volume %s", async (image, volume) => {
+])("prints an abort that keeps the database when it has changed to %s on volume %s", async (image, volume) => {
   const deployWith = (version: number, db: object) => {
     const web = { image: `web:${version}`, depends_on: ["db"], "x-skein": { canary: 1 } };
     const file = { services: { db, web }, volumes: { data: {}, other: {} } };
@@ -232,7 +267,7 @@ test.each([
   };
   await deployWith(1, { image: "db:1", volumes: ["data:/data"] });
   const { stdout } = await deployWith(2, { image, volumes: [`${volume}:/data`] });
-  expect(stdout).toContain('"skein stack rollback shop" would also return shop_db to the previous image or volume');
+  expect(stdout).toContain("skein stack rollback --to 1 --keep shop_db shop");
   expect((await run(/To abort, run: +skein (.*)/.exec(stdout)?.[1] ?? "")).exitCode).toBe(0);
   expect(["db", "web"].map(getImage)).toEqual([image, "web:1"]);
   expect(cluster.world.state.serviceByName("shop_db")?.spec.TaskTemplate.ContainerSpec.Mounts).toMatchObject([

@@ -1,7 +1,7 @@
 import { formatChange } from "../../client/stack/changes.ts";
 import { previewRollback, rollbackStack } from "../../client/stack/rollback.ts";
 import { command } from "../command.ts";
-import { uintFlag } from "../flag.ts";
+import { stringListFlag, uintFlag } from "../flag.ts";
 import { findPrompt } from "./prompt.ts";
 import { revisionFlags } from "./revision-flags.ts";
 
@@ -14,17 +14,26 @@ export const rollback = command({
     "On a terminal, it asks before it switches a service to other data, or restores a version that was rolled back.",
   examples: [
     ["skein stack rollback shop", "Undo the latest deploy"],
-    ["skein stack rollback --dry-run --to 7 shop", "Show the changes that would restore revision 7"],
+    ["skein stack rollback --to 7 --keep db shop", "Restore revision 7, but leave the service db as it is"],
   ],
   next: "run 'skein stack history STACK' to list the revisions",
   flags: {
     ...revisionFlags,
+    keep: stringListFlag(
+      "Service to leave on its version, such as an upgraded database (after a failed rollback: the version before that rollback)",
+    ),
     to: uintFlag("Revision to restore (default: the last successful revision before the latest deploy)"),
   },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [stack = ""]) => {
     const { terminal } = context;
-    const request = { stack, to: values.to, options: values, confirm: findPrompt(context, values.yes) };
+    const request = {
+      stack,
+      to: values.to,
+      keep: values.keep,
+      options: values,
+      confirm: findPrompt(context, values.yes),
+    };
     if (values["dry-run"] !== true) return rollbackStack(context, request);
     const { to, changes } = await previewRollback(context, request);
     terminal.printLine(`Changes to restore revision ${to} of stack ${stack}:`);

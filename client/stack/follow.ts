@@ -1,14 +1,13 @@
-import { describeKeptServices, formatExceptions, getVersion } from "../../base/kept-services.ts";
+import { describeKeptServices, formatExceptions } from "../../base/kept-services.ts";
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
 import { ApiError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { getTimeoutMs, printTaskWarnings, reportKeptImages } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";
-import { describeCanaryPause } from "./canary-pause.ts";
 import { describePending, printFailureCause } from "./failure-report.ts";
+import { describeCanaryPause, describeRecovery } from "./recovery.ts";
 import type { RevisionOptions } from "./request.ts";
 import { formatResultTable } from "./result-table.ts";
-import { listRevisions } from "./revisions.ts";
 import { checkRouteAuth } from "./route-auth.ts";
 import { printWarnings } from "./warnings.ts";
 import { RevisionWatcher } from "./watcher.ts";
@@ -17,6 +16,8 @@ interface Subject {
   readonly stack: string;
   readonly options: RevisionOptions;
   readonly isNewStack?: boolean;
+  /** The services that a rollback does not restore. */
+  readonly keep?: readonly string[] | undefined;
   /** The keys of the file's services whose profiles are not enabled. */
   readonly disabled?: readonly string[];
 }
@@ -37,7 +38,8 @@ export async function followRevision(
     printChanges(terminal, Changes);
     if (Unchanged && !keepsImage) terminal.printLine(`Stack ${stack} is unchanged`);
   } else {
-    const restores = RollbackTo === undefined ? "" : `, which restores revision ${RollbackTo}`;
+    const exceptions = formatExceptions(subject.keep?.map((Name) => ({ Name })));
+    const restores = RollbackTo === undefined ? "" : `, which restores revision ${RollbackTo}${exceptions}`;
     const supersedes = Supersedes === undefined ? "" : ` (supersedes revision ${Supersedes})`;
     terminal.printLine(`Deploying revision ${Revision} of stack ${stack}${restores}${supersedes}`);
     printChanges(
@@ -69,7 +71,7 @@ export async function followRevision(
       requested.map(({ Name }) => Name),
     ),
   );
-  if (revision !== undefined) await printNextSteps(context, subject, revision);
+  if (revision !== undefined) printNextSteps(context, subject, revision);
   return exitCode;
 }
 
@@ -86,17 +88,17 @@ export async function followResumedRevision(context: ClientContext, subject: Sub
   terminal.print(await formatResult(context, subject, revision));
   const isTimedOut = revision.State === "deploying";
   if (isTimedOut) terminal.warn(`not converged after ${getTimeoutMs(options) / 1_000}s\n`);
-  await printNextSteps(context, subject, revision);
+  printNextSteps(context, subject, revision);
   return isTimedOut ? 1 : 0;
 }
 
-async function printNextSteps(
-  { api, terminal }: ClientContext,
+function printNextSteps(
+  { terminal }: ClientContext,
   { stack, options }: Subject,
   revision: StackRevisionDetails,
-): Promise<void> {
+): void {
   if (revision.State === "deploying" && options.quiet !== true) terminal.print(describeContinuation(stack, revision));
-  if (revision.State === "paused") terminal.print(await describeCanaryPause(api, stack, revision));
+  if (revision.State === "paused") terminal.print(describeCanaryPause(stack, revision));
 }
 
 function hasFailed({ State }: StackRevisionDetails): boolean {
@@ -162,7 +164,7 @@ async function reportFailure(
 ): Promise<number> {
   const { api, terminal } = context;
   const { stack, options } = subject;
-  const { RolledBackBy, State, Kind, Warnings } = revision;
+  const { RolledBackBy, State, Warnings } = revision;
   await printFailureCause(context, stack, watcher, revision);
   if (RolledBackBy !== undefined)
     terminal.warn(`Rolling back stack ${stack} with revision ${RolledBackBy}, because --atomic is set\n`);
@@ -183,20 +185,6 @@ async function reportFailure(
     return 1;
   }
   terminal.warn(await formatResult(context, subject, revision));
-  if (State !== "failed") return 1;
-  const history = await listRevisions(api, stack);
-  if (Kind === "rollback") {
-    // Another rollback without --to would repeat the target that has just failed.
-    const success = history.findLast((other) => other.State === "succeeded");
-    terminal.warn(
-      success === undefined || [success.Number, getVersion(success)].includes(revision.RollbackTo ?? 0)
-        ? "Fix the cause and roll back again, or deploy a file with a working version of each service.\n"
-        : `To return to revision ${success.Number}, the last one that succeeded, run: skein stack rollback --to ${success.Number} ${stack}\n`,
-    );
-    return 1;
-  }
-  const target = history.find(({ IsRollbackTarget }) => IsRollbackTarget);
-  if (target !== undefined)
-    terminal.warn(`To restore revision ${target.Number}, run: skein stack rollback --to ${target.Number} ${stack}\n`);
+  if (State === "failed") terminal.warn(await describeRecovery(api, stack, revision));
   return 1;
 }

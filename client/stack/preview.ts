@@ -36,7 +36,16 @@ export async function previewStack(context: ClientContext, request: StackRequest
     const path = getUploadedPath(file?.Labels ?? {});
     return path === undefined || effect === "remove" ? [] : [`upload of ${path}`];
   };
+  const hideUnknownDigests = (detail: string): string =>
+    [...(request.builtImages?.values() ?? [])].reduce(
+      (text, { reference, isPlaceholder }) =>
+        isPlaceholder === true ? text.replaceAll(reference.slice(reference.indexOf("@")), " (new build)") : text,
+      detail,
+    );
   return [...changes, ...orphanChanges]
-    .map((change) => ({ ...change, details: [...new Set([...change.details, ...listFileDetails(change)])] }))
+    .map((change) => ({
+      ...change,
+      details: [...new Set([...change.details.map(hideUnknownDigests), ...listFileDetails(change)])],
+    }))
     .sort((left, right) => kindOrder.indexOf(left.kind) - kindOrder.indexOf(right.kind));
 }

@@ -20,6 +20,8 @@ export interface RevisionOptions extends Pick<ServiceWaitOptions, "quiet" | "tim
 export interface BuiltImage extends PinnedImage {
   /** Set if the push has left it to the deploy to move the tag. */
   readonly isTagDeferred?: boolean | undefined;
+  /** Set in a dry run if the image gets another digest when it is pushed. Such a digest must not be shown. */
+  readonly isPlaceholder?: boolean | undefined;
 }
 
 /** Validated compose files, and the options of their deploy. */

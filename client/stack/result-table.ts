@@ -1,3 +1,4 @@
+import { describeDownNodes } from "../../base/down-nodes.ts";
 import type { Service } from "../../model/api/responses.ts";
 import type { RouteSummary } from "../../model/api/route-responses.ts";
 import type { StackRevisionDetails, StackServiceStatus } from "../../model/stack/api.ts";
@@ -29,20 +30,30 @@ export async function formatResultTable(api: Api, subject: ResultSubject): Promi
   const versions = [...(details?.Services ?? []), ...(details?.OtherServices ?? [])];
   const others = services.map(({ Spec }) => Spec.Name).filter((name) => !deployed.includes(name));
   const rows = [...deployed, ...others.sort(compareNatural)].map((name) => {
-    const service = services.find(({ Spec }) => Spec.Name === name);
     const status = revision?.Services.find(({ Name }) => Name === name);
-    const { Runs = [] } = versions.find(({ Name }) => Name === name) ?? {};
+    const { Runs = [], Tasks } = versions.find(({ Name }) => Name === name) ?? {};
+    const listed = services.find(({ Spec }) => Spec.Name === name);
+    const service = listed && withConfirmedCount(listed, Tasks);
+    const state = deployed.includes(name) ? describeStatus(service, status) : subject.describeOther(name);
     return [
       name,
       service === undefined ? "-" : formatTasks(service),
       Runs.map((number) => (number === 0 ? "manual" : number)).join(", ") || "-",
-      deployed.includes(name) ? describeStatus(service, status) : subject.describeOther(name),
+      Tasks?.DownNodes.length ? `${state} (${describeDownNodes(Tasks.DownNodes)})` : state,
       routes.flatMap((route) => (route.ServiceName === name ? formatRoute(route) : [])).join(", "),
     ];
   });
   const titles = ["SERVICE", "TASKS", "REVISION", "STATUS", routes.length > 0 ? "ROUTES" : ""];
   const table = alignColumns([titles, ...rows].map((cells) => cells.map(escapeLine).join("\t")));
   return rows.length === 0 ? "" : `${table.replaceAll(/ +$/gm, "")}\n`;
+}
+
+/** Docker's count includes the tasks that are stopping, and the tasks on a node that has just gone down. */
+function withConfirmedCount(service: Service, tasks: StackServiceStatus["Tasks"]): Service {
+  const { JobStatus, ServiceStatus } = service;
+  return tasks === undefined || JobStatus !== undefined || ServiceStatus === undefined
+    ? service
+    : { ...service, ServiceStatus: { ...ServiceStatus, RunningTasks: tasks.Running } };
 }
 
 async function listRoutes(api: Api, services: readonly Service[]): Promise<readonly RouteSummary[]> {

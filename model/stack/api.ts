@@ -73,6 +73,11 @@ export interface StackPartResponse {
 export interface StackRollbackRequest extends StackOptions {
   /** The default is the revision with `IsRollbackTarget`. */
   readonly To?: number;
+  /**
+   * The services that keep their spec, with or without the stack's prefix. If unsuccessful rollbacks have just changed
+   * such a service, it gets its spec from before these rollbacks.
+   */
+  readonly Keep?: readonly string[];
 }
 
 export interface StackDeployResponse {
@@ -90,6 +95,8 @@ export interface StackDeployResponse {
   readonly Notes?: readonly string[];
   /** The entries of `Warnings` that a user should confirm, such as a switch to another volume. */
   readonly Confirmations?: readonly string[];
+  /** The services whose data a rollback puts at risk, unless its `Keep` names them. */
+  readonly AtRisk?: readonly string[];
 }
 
 export interface StackObjectChange {
@@ -129,7 +136,7 @@ export interface StackRevisionSummary {
   readonly Changed: readonly string[];
   readonly Error?: string;
   readonly RollbackTo?: number;
-  /** Set if an automatic rollback has left services with data on another image or volume than `RollbackTo` has. */
+  /** Set if a rollback has left services on other specs than `RollbackTo` has. */
   readonly Kept?: readonly KeptService[];
   readonly SupersededBy?: number;
   /** The rollback that `Atomic` has started. It is set together with the state `failed`. */
@@ -138,7 +145,7 @@ export interface StackRevisionSummary {
   readonly IsRollbackTarget: boolean;
   /** For a rollback or an import, the deploy that its specs are based on. */
   readonly Origin?: { readonly Number: number; readonly Message?: string };
-  /** The services that run this revision now, apart from manual changes. Absent before 0.4, like `Images`. */
+  /** The services whose tasks run this revision now, apart from manual changes. Absent before 0.4, like `Images`. */
   readonly Running?: readonly string[];
   /** By service name. */
   readonly Images?: Readonly<Record<string, string>>;
@@ -148,10 +155,12 @@ export interface StackRevisionDetails extends StackRevisionSummary {
   readonly WaitingFor?: string;
   /** Set if one service has caused the failure. */
   readonly Failure?: StackFailure;
+  /** For the latest revision, if it is paused or has failed: the rollback that leads to a working stack. */
+  readonly Recovery?: StackRecovery;
   /** In the order of the deploy. */
   readonly Services: readonly StackServiceStatus[];
   /** The stack's services that the revision does not deploy. Absent before 0.4. */
-  readonly OtherServices?: readonly Pick<StackServiceStatus, "Name" | "Runs">[];
+  readonly OtherServices?: readonly Pick<StackServiceStatus, "Name" | "Runs" | "Tasks">[];
   /** The steps that the revision has taken so far. See `DeployStep`. */
   readonly Steps: readonly { readonly Kind: "write" | "reserve" | "stop" | "remove"; readonly Name: string }[];
   /** The networks, secrets and configs that were removed when the revision ended. */
@@ -166,6 +175,13 @@ export interface StackRevisionDetails extends StackRevisionSummary {
 export interface StackRevisionSpecs {
   readonly Services: readonly { readonly Spec: ServiceSpec; readonly DependsOn: readonly string[] }[];
   readonly Networks: readonly NetworkSpec[];
+}
+
+export interface StackRecovery {
+  readonly To: number;
+  readonly Keep: readonly string[];
+  /** Set if this is the rollback that has just failed, so that it can succeed only after a fix. */
+  readonly IsRepeat?: true;
 }
 
 export interface StackFailure {
@@ -186,6 +202,13 @@ export interface StackServiceStatus {
   readonly Message?: string;
   /** The stack revisions that the service runs now: none if its tasks have failed, several during an update, and 0 for a spec from no kept revision. */
   readonly Runs: readonly number[];
+  /** Absent before 0.4, and if the service does not exist. */
+  readonly Tasks?: {
+    /** Excludes the tasks that are stopping, and the tasks on nodes that are down. */
+    readonly Running: number;
+    /** The names of the nodes that are down, and have a task of the service or the data that a task is waiting for. */
+    readonly DownNodes: readonly string[];
+  };
 }
 
 /** The response of `GET /skein/v1/services/{id}/rollback`. */

@@ -58,7 +58,7 @@ export interface StackPlan {
   /** The stack's services that the revision neither deploys nor removes, as of the last successful revision. */
   readonly others: readonly OtherService[];
   readonly reservations: readonly PlannedService[];
-  /** For an atomic deploy, the services as it has found them. Version 0.3 does not keep their specs. */
+  /** For an atomic deploy or a rollback, the services as it has found them. Version 0.3 does not keep their specs. */
   readonly prior?: readonly PriorService[];
   readonly steps: readonly DeployStep[];
   /** A rollback creates these networks again if they were pruned. */

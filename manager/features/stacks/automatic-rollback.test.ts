@@ -147,6 +147,8 @@ describe("the state before the deploy", () => {
     await cluster.wait(20);
     await failAtomically({ api: "image=api:3", added: "", web: `image=web:3 ${failing}` });
     expect(cluster.runningImages).toEqual(["added:1", "api:2", "web:1"]);
+    const { Kept = [] } = await cluster.admin.inspect(4);
+    expect(Kept.map(({ Name, Reason }) => `${Name} ${Reason}`).sort()).toEqual(["shop_added spec", "shop_api spec"]);
   });
 
   test.each([true, false])(

@@ -76,7 +76,7 @@ export function findBaseline(view: IndexedView, stack: string, now: Instant): Ba
   return { success, kept, adopted, needsImport: changed.size > 0 && kept.length + adopted.length > 0 };
 }
 
-/** A service as an atomic deploy has found it. */
+/** A service as an atomic deploy or a rollback has found it. */
 export interface PriorState {
   readonly service: ConfiguredService;
   /** The spec of its replicas. */
@@ -109,7 +109,7 @@ function isStable(view: View, service: ConfiguredService, now: Instant): boolean
   return health.kind === "running" && health.stableAt <= now;
 }
 
-function getServedSpec(service: ConfiguredService): ServiceSpec {
+export function getServedSpec(service: ConfiguredService): ServiceSpec {
   const { spec, previousSpec } = service;
   if (!isHeld(service) || previousSpec === undefined) return spec;
   const replicas = spec.Mode.Replicated?.Replicas;

@@ -1,8 +1,9 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
+import { describeDownNodes } from "../../../base/down-nodes.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { hasUnfinishedRelease, isCanaryPhase } from "../../../model/release/hold.ts";
+import { type HeldService, hasUnfinishedRelease, isCanaryPhase, isHeld } from "../../../model/release/hold.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
@@ -11,6 +12,7 @@ import { findUnfinishedRevision, type PlannedService, type Stack } from "../../.
 import { findCrashLoop } from "../../plan/rollout/crash-loop.ts";
 import type { Failed, Health } from "../../plan/rollout/health.ts";
 import type { IndexedView } from "../../store/reads.ts";
+import { listDownNodes } from "./down-nodes.ts";
 import {
   type Deploy,
   findStackService,
@@ -30,6 +32,8 @@ export type Decision =
   /** Store the state, and restart the timeout. */
   | { readonly kind: "mark"; readonly state: "deploying" | "paused" }
   | Ending
+  /** Stop the canary tasks of a revision that has ended without success. */
+  | { readonly kind: "failCanaries"; readonly services: readonly HeldService[] }
   /** The stack was removed, so its history is deleted. */
   | { readonly kind: "forget" };
 
@@ -72,7 +76,29 @@ export function decide(stack: Stack, input: DecisionInput & { readonly view: Ind
   const deploy = getDeploy(view, stack.id, last);
   if (findUnfinishedRevision(stack) !== undefined) return decideStep(deploy, input);
   if (!view.has("service", "stack", stack.id, ({ removedAt }) => removedAt !== undefined)) return { kind: "forget" };
-  return findLateFailure(deploy, input) ?? idle;
+  return findLateFailure(deploy, input) ?? findAbandonedCanaries(deploy, view) ?? idle;
+}
+
+/**
+ * The promotion of these canary tasks, by a user or automatically, would update one service without the rest of its
+ * revision. A user's later retry of the update is not affected.
+ */
+function findAbandonedCanaries(deploy: Deploy, view: View): Decision | undefined {
+  const { stack, plan, revision } = deploy;
+  if (hasSucceeded(deploy)) return undefined;
+  const written = listWrittenNames(deploy);
+  const changed = plan.services.filter(({ effect }) => effect !== "keep");
+  // After its own timeout, the last service of a revision can still complete that revision.
+  const isComplete = changed.every(({ name }) => written.has(name));
+  const services = plan.services.flatMap((entry) => {
+    const service = written.has(entry.name) ? findStackService(view, stack, entry.name) : undefined;
+    if (service === undefined || !isHeld(service) || (isComplete && revision.failure?.Service === entry.name))
+      return [];
+    const { hold, startedAt } = service.updateStatus;
+    const isWaiting = isCanaryPhase(hold) && hold.phase !== "canary_failed" && startedAt <= (revision.finishedAt ?? 0);
+    return isWaiting && checkWrittenService(view, entry, service) === undefined ? [service] : [];
+  });
+  return services.length === 0 ? undefined : { kind: "failCanaries", services };
 }
 
 export function decideStep(deploy: Deploy, input: DecisionInput): Decision {
@@ -144,7 +170,9 @@ export function getTargetHealth({ revision }: Deploy, { entry, service }: Target
   }
   if (health.kind !== "running" || entry.effect === "keep") return health;
   if (entry.effect !== "change")
-    return health.isOnDownNode === true ? { kind: "starting", message: "the node of a new task is down" } : health;
+    return health.isOnDownNode === true
+      ? { kind: "starting", message: describeDownNodes(listDownNodes(input.view, service)) }
+      : health;
   // A change that replaces no task can still fail, such as another port for a route.
   const monitoredUntil = health.stableAt === 0 ? 0 : revision.stepAt + getMonitorMs(service.spec.UpdateConfig);
   return { ...health, stableAt: Math.max(health.stableAt, monitoredUntil) };

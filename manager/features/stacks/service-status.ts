@@ -5,10 +5,10 @@ import { type ConfiguredService, isJob } from "../../../model/service/service.ts
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { StackRevisionDetails, StackServiceStatus } from "../../../model/stack/api.ts";
 import type { PlannedService, StackPlan } from "../../../model/stack/stack.ts";
-import { isRunning } from "../../../model/task/task.ts";
 import { isOutdated } from "../../plan/reconcile/outdated.ts";
 import { evaluateReplicas } from "../../plan/rollout/health.ts";
 import { type DecisionInput, getTargetHealth } from "./decide.ts";
+import { listConfirmedTasks, listDownNodes } from "./down-nodes.ts";
 import {
   type Deploy,
   findStackService,
@@ -38,7 +38,7 @@ export function describeServices(deploy: Deploy, input: DecisionInput): readonly
         Image: getSpec(view, entry).TaskTemplate.ContainerSpec.Image,
         Effect: entry.effect,
         ...(written.has(entry.name) ? describeState(deploy, entry, service, input) : { State: "pending" }),
-        Runs: service === undefined ? [] : listRuns(view, service, findRevision),
+        ...(service === undefined ? { Runs: [] } : describeTasks(view, service, findRevision)),
       };
     });
 }
@@ -50,14 +50,21 @@ export function describeOtherServices(deploy: Deploy, view: View): NonNullable<S
   const removals = plan.steps.flatMap((step) => (step.kind === "remove" ? [step] : []));
   return [...plan.others, ...removals].flatMap(({ name }) => {
     const service = findStackService(view, stack, name);
-    return service === undefined ? [] : [{ Name: name, Runs: listRuns(view, service, findRevision) }];
+    return service === undefined ? [] : [{ Name: name, ...describeTasks(view, service, findRevision) }];
   });
 }
 
 type RevisionFinder = (spec: ServiceSpec | undefined) => number;
 
-function listRuns(view: View, service: ConfiguredService, findRevision: RevisionFinder): readonly number[] {
-  return [...new Set(listRunningSpecs(view, service).map(findRevision))].sort((left, right) => left - right);
+function describeTasks(
+  view: View,
+  service: ConfiguredService,
+  findRevision: RevisionFinder,
+): Pick<StackServiceStatus, "Runs" | "Tasks"> {
+  return {
+    Runs: [...new Set(listRunningSpecs(view, service).map(findRevision))].sort((left, right) => left - right),
+    Tasks: { Running: listConfirmedTasks(view, service).length, DownNodes: listDownNodes(view, service) },
+  };
 }
 
 function describeState(
@@ -82,9 +89,11 @@ function describeState(
 /** An entry is undefined if the service no longer stores the spec of a task. */
 export function listRunningSpecs(view: View, service: ConfiguredService): readonly (ServiceSpec | undefined)[] {
   const { spec, previousSpec, previousSpecVersion } = service;
-  const tasks = [...view.tasksOfService(service.id)].filter((task) => task.release === undefined && isRunning(task));
+  const tasks = listConfirmedTasks(view, service);
+  const needsNoTask = (): boolean =>
+    evaluateReplicas(view, service).kind === "running" && listDownNodes(view, service).length === 0;
   // A service that needs no task has its revision, but a service whose tasks have failed runs nothing.
-  if (isJob(spec) || (tasks.length === 0 && evaluateReplicas(view, service).kind === "running"))
+  if (isJob(spec) || (tasks.length === 0 && needsNoTask()))
     return isHeld(service) ? (previousSpec ? [previousSpec] : []) : [spec];
   return tasks.map((task) => {
     if (!isOutdated(task, service, view)) return spec;

@@ -5,6 +5,7 @@ import { previewRollback, type RollbackPreview } from "../../../../client/stack/
 import type { StackRollbackRequest } from "../../../../model/stack/api.ts";
 import { ActionDialog } from "../components/action.tsx";
 import { LoadingOrError } from "../components/common.tsx";
+import { CheckboxField } from "../components/ui/form.tsx";
 import { formatCommand } from "../components/volume/shared.tsx";
 import { createBrowserContext } from "./context.ts";
 import { Plan } from "./plan.tsx";
@@ -20,31 +21,32 @@ interface Preview extends RollbackPreview {
   readonly warnings: readonly string[];
 }
 
-async function loadPreview(stack: string, to: number, signal: AbortSignal): Promise<Preview> {
+async function loadPreview(stack: string, to: number, keep: readonly string[], signal: AbortSignal): Promise<Preview> {
   const warnings: string[] = [];
   const context = createBrowserContext((text) => warnings.push(text.trim()), signal);
-  return { ...(await previewRollback(context, { stack, to, options: {} })), warnings };
+  return { ...(await previewRollback(context, { stack, to, keep, options: {} })), warnings };
 }
 
 /** Shows the dry run of a stack rollback, and submits it. The history then shows the progress. */
 export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): ReactNode {
   const [preview, setPreview] = useState<Preview>();
   const [error, setError] = useState("");
+  const [keep, setKeep] = useState<readonly string[]>([]);
   useEffect(() => {
     const controller = new AbortController();
-    loadPreview(stack, to, controller.signal).then(
+    loadPreview(stack, to, keep, controller.signal).then(
       setPreview,
       (reason: unknown) => controller.signal.aborted || setError(getErrorMessage(reason)),
     );
     return () => controller.abort();
-  }, [stack, to]);
+  }, [stack, to, keep]);
   const submit = async (signal: AbortSignal): Promise<void> => {
     const context = createBrowserContext(undefined, signal);
-    const current = await loadPreview(stack, to, signal);
+    const current = await loadPreview(stack, to, keep, signal);
     setPreview(current);
     if (JSON.stringify(current) !== JSON.stringify(preview))
       throw new Error("The stack has changed since this plan was created. Review the updated plan.");
-    const request: StackRollbackRequest = { To: to };
+    const request: StackRollbackRequest = { To: to, Keep: keep };
     await postRevision(context, stack, "rollback", request);
   };
   return (
@@ -52,7 +54,7 @@ export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): Rea
       label="Roll back"
       title={`Roll back ${stack} to revision ${to}`}
       description="Restores the revision's services, images, files and secrets. Only services that differ are restarted."
-      command={formatCommand(`stack rollback --to ${to}`, stack)}
+      command={formatCommand(`stack rollback --to ${to}`, ...keep.flatMap((name) => ["--keep", name]), stack)}
       size="wide"
       isSubmitDisabled={preview === undefined}
       run={submit}
@@ -62,6 +64,17 @@ export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): Rea
         <p key={warning} className="error warning">
           {warning}
         </p>
+      ))}
+      {[...new Set([...keep, ...(preview?.atRisk ?? [])])].sort().map((name) => (
+        <CheckboxField
+          key={name}
+          label={`Keep ${name} on its current version`}
+          value={keep.includes(name)}
+          set={(isKept) => {
+            setPreview(undefined);
+            setKeep(isKept ? [...keep, name] : keep.filter((other) => other !== name));
+          }}
+        />
       ))}
       {preview === undefined ? <LoadingOrError error={error} /> : <Plan changes={preview.changes} source="revision" />}
     </ActionDialog>

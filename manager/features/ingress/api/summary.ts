@@ -39,7 +39,7 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
     reports.staleNodes.length === 0
       ? []
       : [
-          `Route changes do not reach nodes that are down or locked, whose proxies may still serve an earlier configuration: reconnect or remove ${formatHostnames(reports.staleNodes)}`,
+          `Route changes do not reach nodes that are down or locked, whose proxies may still serve an earlier configuration: reconnect or unlock ${formatHostnames(reports.staleNodes)}`,
         ];
   const protectedServices = groupByAuthService(view.services());
   const usedByOtherStacks = view.hiddenAuth?.listUsedServices();

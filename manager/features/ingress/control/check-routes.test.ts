@@ -270,7 +270,7 @@ test("reports a route as degraded while an ingress node is down", () => {
   scenario.run("work");
   scenario.world.observe(nodeStatus(asId<"node">("w1"), "down"));
   expect(summarizeRoutes(scenario.world.state, [getService("web")], scenario.world.now)).toMatchObject([
-    { Status: "degraded", Problems: [expect.stringMatching(/earlier configuration: reconnect or remove w1$/)] },
+    { Status: "degraded", Problems: [expect.stringMatching(/earlier configuration: reconnect or unlock w1$/)] },
   ]);
 });
 

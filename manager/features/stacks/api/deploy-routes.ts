@@ -124,15 +124,19 @@ function toRequestedService(
 }
 
 async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const { To: to, ...request } = readDocument(rollbackSchema, readJson(call));
+  const { To: to, Keep: keep, ...request } = readDocument(rollbackSchema, readJson(call));
   return await submit(manager, call, {
     kind: "rollBackStack",
     ...parseOptions(call, request),
     ...(to !== undefined && { to }),
+    ...(keep && { keep }),
   });
 }
 
-function parseOptions(call: Call, { Message, DryRun = false, TimeoutMs }: StackRollbackRequest): RequestOptions {
+function parseOptions(
+  call: Call,
+  { Message, DryRun = false, TimeoutMs }: Omit<StackRollbackRequest, "Keep">,
+): RequestOptions {
   const [id, key] = [getIdParameter(call), parseIdempotencyKey(call)];
   if (!/^[a-zA-Z0-9][\w-]{0,62}$/.test(id))
     throw invalid("invalid stack name: use up to 63 letters, digits, dashes and underscores");

@@ -14,6 +14,7 @@ import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import { decideStep } from "../decide.ts";
 import { type Deploy, findOrigin, findRollbackTarget, getSpec, listDeploys, listRecordedServices } from "../history.ts";
 import { listKeptServices } from "../kept-services.ts";
+import { findRecovery } from "../recovery.ts";
 import { listRunningServices } from "../running-revisions.ts";
 import { describeOtherServices, describeServices } from "../service-status.ts";
 
@@ -74,10 +75,12 @@ function inspectRevision(manager: ManagerBackend, call: Call): ApiResponse {
   const { plan, revision } = deploy;
   const input = { view, now: manager.now(), getHealth: (service: ConfiguredService) => evaluateHealth(view, service) };
   const decision = revision.finishedAt === undefined ? decideStep(deploy, input) : undefined;
+  const recovery = deploy === history.deploys.at(-1) ? findRecovery(view, history.deploys) : undefined;
   const details: StackRevisionDetails = {
     ...summarize(deploy, history),
     ...(decision?.kind === "wait" && decision.reason !== undefined && { WaitingFor: decision.reason }),
     ...(revision.failure && { Failure: revision.failure }),
+    ...(recovery && { Recovery: recovery }),
     Services: describeServices(deploy, input).map((status) =>
       status.Message === undefined ? status : { ...status, Message: redact(status.Message) },
     ),

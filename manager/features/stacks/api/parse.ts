@@ -92,7 +92,7 @@ export const deploySchema = objectSchema<DeployDocument>(
 );
 
 export const rollbackSchema = objectSchema<StackRollbackRequest>(
-  { ...optionFields, To: keepZero(count) },
+  { ...optionFields, To: keepZero(count), Keep: names },
   { defaults: {} },
 );
 

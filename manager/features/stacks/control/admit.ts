@@ -86,7 +86,8 @@ function* prepare(draft: Draft, proposal: Proposal, actor: Actor): Pausable<Cand
   const recorder = new PlanRecorder(checked.objects, stack, actor.context);
   const baseline = proposal.isAutomatic === true ? undefined : findBaseline(draft, stack, actor.context.now);
   const imported = baseline?.needsImport === true ? yield* recorder.recordImport(baseline) : undefined;
-  const prior = proposal.isAtomic === true && recorder.recordPrior(listPriorStates(draft, stack, actor.context.now));
+  const needsPrior = proposal.isAtomic === true || rollbackTo !== undefined;
+  const prior = needsPrior && recorder.recordPrior(listPriorStates(draft, stack, actor.context.now));
   const contents = { ...(yield* recorder.recordRevision(checked, imported)), ...(prior && { prior }) };
   const response = {
     Unchanged: false,

@@ -1,13 +1,15 @@
+import { describeDownNodes } from "../../../../base/down-nodes.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import { limits } from "../../../../base/limit.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { describeIsolatedService } from "../../../../model/node/isolation.ts";
-import { withoutRetryHint } from "../../../../model/release/transitions.ts";
+import { failCanaries, withoutRetryHint, withUpdateStatus } from "../../../../model/release/transitions.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { Context } from "../../../control/context.ts";
 import { evaluateHealth, type Health } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { decide, type Ending, hasJobFailed, listSuccessesWithFailedSpec } from "../decide.ts";
+import { listDownNodes } from "../down-nodes.ts";
 import { type Deploy, findStackService, getDeploy } from "../history.ts";
 import { listOverwrittenCount } from "../warnings/manual-changes.ts";
 import { countBytes } from "./admit.ts";
@@ -41,6 +43,14 @@ export function* advance(draft: Draft, name: string, context: Context): Pausable
     if (decision.kind === "forget") forgetStack(draft, name);
     if (decision.kind === "forget" || decision.kind === "wait" || revision === undefined) break;
     const deploy = getDeploy(draft, name, revision);
+    if (decision.kind === "failCanaries") {
+      const reason = `revision ${revision.number} of stack ${name} has ended without success, so a promotion would mix versions`;
+      for (const service of decision.services) {
+        const message = `canary failed: ${reason}. Deploy the stack again, or roll it back`;
+        draft.put("service", withUpdateStatus(service, { ...failCanaries(service, reason), message }));
+      }
+      break;
+    }
     if (decision.kind === "mark") putRevision(draft, name, { ...revision, state: decision.state, stepAt: now });
     else if (decision.kind === "end") {
       // A network can be pruned only after the planner has stopped the tasks of the removed services.
@@ -171,7 +181,7 @@ function listToleratedProblems(draft: Draft, { stack, plan }: Deploy): readonly 
       return [`job ${name} has failed, which does not stop a rollback. For details, run: skein service logs ${name}`];
     const isolation = describeIsolatedService(draft, service);
     if (isolation !== undefined) return [`service ${isolation.title}, because ${isolation.cause}`];
-    const isOnDownNode = health.kind === "running" && health.isOnDownNode === true;
-    return isOnDownNode ? [`service ${name} may not be running, because the node of a task is down`] : [];
+    const nodes = listDownNodes(draft, service);
+    return nodes.length === 0 ? [] : [`service ${name} may not be running, because ${describeDownNodes(nodes)}`];
   });
 }

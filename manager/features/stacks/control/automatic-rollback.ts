@@ -2,15 +2,11 @@ import { omit } from "../../../../base/collections.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import type { Pausable } from "../../../../base/pausable.ts";
 import { withReplicas } from "../../../../model/labels/features/autoscaling.ts";
-import { isStopped } from "../../../../model/labels/stopped.ts";
-import { isHeld } from "../../../../model/release/hold.ts";
 import { isSameRegistry } from "../../../../model/service/registry-auth.ts";
-import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { StackFailure } from "../../../../model/stack/api.ts";
 import { listDataSources } from "../../../../model/stack/spec.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
-import { evaluateReplicas, listCurrentReplicas } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import {
   type Deploy,
@@ -23,7 +19,7 @@ import {
   listWrittenNames,
 } from "../history.ts";
 import { hasNewerVersion } from "../interference.ts";
-import { findDataRisk } from "../kept-services.ts";
+import { findDataRisk, findOlderSpec, mayBeWorking } from "../kept-services.ts";
 import { isOnSpec } from "../recorded-spec.ts";
 import { admit } from "./admit.ts";
 import { PlanRecorder } from "./record.ts";
@@ -128,14 +124,7 @@ function keepServicesWithData(
     const { spec } = service;
     const sources = listDataSources(spec);
     if (sources.length === 0 || !mayBeWorking(draft, service, failure)) continue;
-    // After a rename, the data would return to the service that the deploy has removed.
-    const older =
-      specs.get(spec.Name) ??
-      [...specs.values()].find(
-        (other) =>
-          findStackService(draft, stack, other.Name) === undefined &&
-          listDataSources(other).some((source) => sources.includes(source)),
-      );
+    const older = findOlderSpec(spec, specs, (name) => findStackService(draft, stack, name) !== undefined);
     const risk = older && findDataRisk(spec, older);
     if (older === undefined || risk === undefined) continue;
     const cause = risk === "volume" ? "it now keeps its data" : "the previous image may be unable to read the data";
@@ -146,25 +135,6 @@ function keepServicesWithData(
     warnings.push(`the rollback keeps the new version of service ${spec.Name}${instead}, because ${reason}`);
   }
   return warnings;
-}
-
-/**
- * A task that is still starting may be converting its files. If it fails later, so does the rollback, and a second
- * rollback then restores the service.
- */
-function mayBeWorking(draft: Draft, service: ConfiguredService, failure: StackFailure | undefined): boolean {
-  const { spec } = service;
-  if (isJob(spec) || isStopped(spec) || isHeld(service)) return false;
-  const health = evaluateReplicas(draft, service);
-  const hasStarted = listCurrentReplicas(draft, service).some(({ desiredState }) => desiredState === "running");
-  if (health.kind === "running") return hasStarted && (failure?.Service !== spec.Name || failure.Cause !== "update");
-  const isStarting = health.kind === "starting" && health.crash === undefined;
-  if (!isStarting || !hasStarted) return false;
-  if (failure?.Cause !== "timeout") return failure?.Service !== spec.Name;
-  // A conversion can outlast the deploy's timeout. The start period of the health check limits it instead.
-  return listCurrentReplicas(draft, service).some(
-    ({ status }) => status.state === "starting" && status.containerId !== undefined && status.closedPorts === undefined,
-  );
 }
 
 /** Stores the specs, and returns the last success with these specs instead of its own. */

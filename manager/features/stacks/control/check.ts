@@ -1,6 +1,7 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { omit } from "../../../../base/collections.ts";
 import { asId } from "../../../../base/id.ts";
+import { formatRollbackCommand } from "../../../../base/kept-services.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { dependsOnLabel } from "../../../../model/labels/stack.ts";
@@ -36,6 +37,9 @@ export interface Proposal extends DeployRequest {
   /** The names of the services to remove. */
   readonly pruned: readonly string[];
   readonly rollbackTo?: number;
+  /** The services that a manual rollback keeps, and the further services that the user may want to keep. */
+  readonly keep?: readonly string[];
+  readonly atRisk?: readonly string[];
   /** Set for the rollback of an atomic deploy, which the history records even if the services have rolled back on their own. */
   readonly isAutomatic?: boolean;
   /** See `StackDeployResponse`. Unlike there, `warnings` does not include these. */
@@ -60,7 +64,7 @@ export interface CheckResult extends Pick<DeployOrder, "steps" | "laterReleases"
   /** The services that are neither deployed nor removed. */
   readonly others: readonly ConfiguredService[];
   readonly changes: readonly StackObjectChange[];
-  readonly report: Pick<StackDeployResponse, "Warnings" | "Notes" | "Confirmations">;
+  readonly report: Pick<StackDeployResponse, "Warnings" | "Notes" | "Confirmations" | "AtRisk">;
 }
 
 /** Validates and authorizes a whole revision by executing all of its steps in nested drafts. `draft` stays unchanged. */
@@ -111,6 +115,11 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
   if (proposal.isAutomatic !== true) yield* rejectRouteConflicts(transition, unlisted);
   const final = yield* listWarnings(transition, unlisted, actor.context);
   const confirmations = [...(proposal.confirmations ?? []), ...final.confirmations];
+  const atRisk = final.confirmations.length === 0 ? [] : (proposal.atRisk ?? []);
+  if (rollbackTo !== undefined && atRisk.length > 0) {
+    const command = formatRollbackCommand(stack, rollbackTo, [...(proposal.keep ?? []), ...atRisk]);
+    notes.push(`to roll back everything but ${atRisk.join(", ")}, run: ${command}`);
+  }
 
   const services = yield* mapPausably(requested, (service) => describeService(draft, outcome, service, proposal));
   const Details = [rollbackTo === undefined ? "not in the file" : `not in revision ${rollbackTo}`];
@@ -134,6 +143,7 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
       Warnings: [...new Set([...confirmations, ...final.warnings, ...warnings, ...files.warnings, ...notes])],
       ...(notes.length > 0 && { Notes: notes }),
       ...(confirmations.length > 0 && { Confirmations: confirmations }),
+      ...(atRisk.length > 0 && { AtRisk: atRisk }),
     },
   };
 }

@@ -1,13 +1,14 @@
-import { precondition, SkeinError } from "../../../../base/error.ts";
-import { describeKeptServices, formatExceptions } from "../../../../base/kept-services.ts";
+import { invalid, precondition, SkeinError } from "../../../../base/error.ts";
+import { describeKeptServices, formatExceptions, formatRollbackCommand } from "../../../../base/kept-services.ts";
 import { flatMapPausably, mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { getCoveringWildcard } from "../../../../model/http/claims.ts";
 import { describeKeptAccess, keepAccessRestrictions } from "../../../../model/http/kept-access.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
-import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
+import { isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
+import { isHeld } from "../../../../model/release/hold.ts";
 import { releaseLabels } from "../../../../model/release/release-command.ts";
-import { isJob } from "../../../../model/service/service.ts";
+import { hasSameContainer } from "../../../../model/release/transitions.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
 import type { Draft } from "../../../store/draft.ts";
@@ -27,14 +28,17 @@ import {
   listWrittenNames,
 } from "../history.ts";
 import { describeSkippedJob, runsOnDeploy } from "../jobs.ts";
-import { listKeptServices } from "../kept-services.ts";
+import { findOlderSpec, indexSpecs, listKeptServices } from "../kept-services.ts";
 import { isOnSpec } from "../recorded-spec.ts";
+import { findKeptVersion, listServicesAtRisk } from "../recovery.ts";
 import type { Proposal } from "./check.ts";
 import { listFileUses } from "./files.ts";
 import type { Actor, RequestedService, RequestOptions } from "./request.ts";
 
 export interface RollbackRequest extends RequestOptions {
   readonly to?: number;
+  /** See `StackRollbackRequest.Keep`. */
+  readonly keep?: readonly string[];
   readonly isAutomatic?: boolean;
   /** Replaces the stored contents of revision `to`. */
   readonly target?: Deploy;
@@ -45,8 +49,10 @@ export function* proposeRollback(draft: Draft, request: RollbackRequest, actor: 
   const { id: stack } = request;
   const target = request.target ?? requireTarget(draft, request);
   const { plan, revision } = target;
-  const entries = listRecordedServices(plan);
   const deploys = listDeploys(draft, stack);
+  const { kept, skipped } = resolveKeptServices(draft, request, target);
+  const recorded = listRecordedServices(plan);
+  const entries = recorded.filter(({ name }) => !skipped.has(name));
   const later = deploys.filter((other) => other.revision.number > revision.number);
   const targetNames = new Set([...plan.services, ...plan.others].map(({ name }) => name));
   const laterEntries = later.flatMap((other) => [...other.plan.services, ...other.plan.others]);
@@ -58,17 +64,20 @@ export function* proposeRollback(draft: Draft, request: RollbackRequest, actor: 
   const isDefault = request.to === undefined;
   const notes = [
     ...(isDefault ? checkDefaultTarget(draft, deploys, target) : []),
-    ...listIrreversibleEffects(draft, later),
+    ...listIrreversibleEffects(draft, target, later, skipped),
   ];
   const origin = findOrigin(target, deploys);
   const version =
-    origin !== undefined && hasSucceeded(origin) && hasSameSpecs(listRecordedServices(origin.plan), entries)
+    origin !== undefined && hasSucceeded(origin) && hasSameSpecs(listRecordedServices(origin.plan), recorded)
       ? origin
       : target;
   // A deployer must not get the registry credentials that another user has sent.
   const mayUseAuth =
     actor.author.caller === undefined || (revision.by !== undefined && revision.by === actor.author.by);
-  const listSharers = createHostIndex(entries.map((entry) => getSpec(draft, entry)));
+  const listSharers = createHostIndex([
+    ...entries.map((entry) => getSpec(draft, entry)),
+    ...kept.map(({ spec }) => spec),
+  ]);
   const services = yield* mapPausably(entries, (entry): RequestedService => {
     const service = toRequestedService(draft, entry, mayUseAuth ? plan.registryAuths : []);
     const { spec, warning } = checkAccess(draft, service.spec, listSharers, request);
@@ -78,19 +87,62 @@ export function* proposeRollback(draft: Draft, request: RollbackRequest, actor: 
     return { ...service, spec: withStoppedLabel(spec, true) };
   });
   const dnsNames = deploys.at(-1)?.plan.dnsNames;
+  const atRisk = request.isAutomatic === true ? [] : listServicesAtRisk(draft, deploys, target);
   return {
     ...request,
     rollbackTo: version.revision.number,
-    services,
+    services: [...kept, ...services],
+    keep: kept.map(({ spec }) => spec.Name),
+    atRisk: atRisk.flatMap(({ spec: { Name }, isReplaced }) => (isReplaced || skipped.has(Name) ? [] : [Name])),
     networks: plan.networks,
     secrets: [],
     configs: [],
-    pruned: added.filter((name) => ownedNames.has(name)),
+    pruned: [
+      ...added.filter((name) => ownedNames.has(name) && !skipped.has(name)),
+      // A failed rollback has created the service again whose data a kept service has taken over.
+      ...[...skipped].filter(
+        (name) => kept.every(({ spec }) => spec.Name !== name) && findStackService(draft, stack, name),
+      ),
+    ],
     ...(dnsNames && { dnsNames }),
     warnings,
     notes,
     confirmations: isDefault ? describeRolledBackTarget(target, version, deploys) : [],
   };
+}
+
+interface KeptServices {
+  readonly kept: readonly RequestedService[];
+  /** The names of the kept services, and their names in the target if they were renamed. */
+  readonly skipped: ReadonlySet<string>;
+}
+
+function resolveKeptServices(draft: Draft, { id: stack, keep = [] }: RollbackRequest, target: Deploy): KeptServices {
+  const [deploys, targetSpecs] = [listDeploys(draft, stack), indexSpecs(draft, target)];
+  const [kept, skipped] = [new Map<string, RequestedService>(), new Set<string>()];
+  for (const input of new Set(keep)) {
+    const version = findKeptVersion(draft, deploys, input) ?? findKeptVersion(draft, deploys, `${stack}_${input}`);
+    if (version === undefined)
+      throw invalid(
+        `Keep: stack ${stack} has no service ${input}: to list its services, run: skein stack services ${stack}`,
+      );
+    const { spec, extensionLabels, isReplaced } = version;
+    const service = findStackService(draft, stack, spec.Name);
+    // A restore would skip the release command.
+    if (service !== undefined && isHeld(service) && service.previousSpec === undefined)
+      throw precondition(
+        `service ${spec.Name} has no version to keep, because its first release command has not succeeded`,
+      );
+    const older = findOlderSpec(
+      spec,
+      targetSpecs,
+      (name) => !isReplaced && findStackService(draft, stack, name) !== undefined,
+    );
+    const dependsOn = target.plan.services.find(({ name }) => name === older?.Name)?.dependsOn ?? [];
+    kept.set(spec.Name, { spec, dependsOn, ...(extensionLabels && { extensionLabels }) });
+    skipped.add(spec.Name).add(older?.Name ?? spec.Name);
+  }
+  return { kept: [...kept.values()], skipped };
 }
 
 export function toRequestedService(draft: Draft, entry: PlannedService, auths: readonly string[]): RequestedService {
@@ -130,7 +182,7 @@ function checkDefaultTarget(draft: Draft, deploys: readonly Deploy[], target: De
   const last = deploys.at(-1);
   if (last === undefined || !hasSucceeded(last)) return [];
   const { stack, revision } = last;
-  const toCommand = (deploy: Deploy): string => `skein stack rollback --to ${deploy.revision.number} ${stack}`;
+  const toCommand = (deploy: Deploy): string => formatRollbackCommand(stack, deploy.revision.number);
   if (revision.number === target.revision.number) {
     const [to = revision.number, kept] = [revision.rollbackTo, listKeptServices(draft, last, deploys)];
     const result = `revision ${revision.number} has already rolled back the latest deploy${formatExceptions(kept)}`;
@@ -238,22 +290,41 @@ function checkAccess(
   return reverted === "" ? { spec } : { spec, warning };
 }
 
-function listIrreversibleEffects(draft: Draft, later: readonly Deploy[]): readonly string[] {
+/** Names the release commands and jobs of the deploys that this rollback undoes. Rollbacks and imports run neither. */
+function listIrreversibleEffects(
+  draft: Draft,
+  target: Deploy,
+  later: readonly Deploy[],
+  kept: ReadonlySet<string>,
+): readonly string[] {
+  const rollback = later.findLast((deploy) => deploy.revision.kind === "rollback" && hasSucceeded(deploy))?.revision;
+  const isUndone = (number: number): boolean =>
+    rollback !== undefined && number > (rollback.rollbackTo ?? number) && number < rollback.number;
   const specs = later.flatMap((deploy) => {
+    if (deploy.revision.kind !== "deploy" || isUndone(deploy.revision.number)) return [];
     const written = listWrittenNames(deploy);
     return deploy.plan.services
-      .filter(({ name, effect }) => written.has(name) && (effect === "create" || effect === "restart"))
+      .filter(
+        ({ name, effect }) => written.has(name) && !kept.has(name) && (effect === "create" || effect === "restart"),
+      )
       .map((entry) => getSpec(draft, entry));
   });
+  const targetSpecs = indexSpecs(draft, target);
+  const hasRunRelease = (spec: ServiceSpec): boolean => {
+    const [older, service] = [targetSpecs.get(spec.Name), findStackService(draft, target.stack, spec.Name)];
+    if (!(releaseLabels.command in spec.Labels) || (older !== undefined && hasSameContainer(older, spec))) return false;
+    const hold = service !== undefined && isOnSpec(draft, service.spec, spec) ? service.updateStatus?.hold : undefined;
+    return hold?.phase !== "release_pending" || hold.hasSucceeded === true;
+  };
   const describe = (effect: string, affected: readonly ServiceSpec[]): readonly string[] =>
     affected.length === 0
       ? []
       : [`the rollback cannot undo ${effect} ${[...new Set(affected.map(({ Name }) => Name))].join(", ")}`];
   return [
+    ...describe("migrations or other effects of the release command of", specs.filter(hasRunRelease)),
     ...describe(
-      "migrations or other effects of the release command of",
-      specs.filter(({ Labels }) => releaseLabels.command in Labels),
+      "migrations or other effects of the job",
+      specs.filter((spec) => runsOnDeploy(spec) && !isStopped(spec)),
     ),
-    ...describe("migrations or other effects of the job", specs.filter(isJob)),
   ];
 }

@@ -48,7 +48,7 @@ export function listDowngrades(transition: Transition): readonly string[] {
 }
 
 /** An image that was built or pushed is usually the user's application, whose volumes hold plain files such as uploads. */
-function hasOnlyOwnFiles(view: View, spec: ServiceSpec, sources: readonly string[]): boolean {
+export function hasOnlyOwnFiles(view: View, spec: ServiceSpec, sources: readonly string[]): boolean {
   const { TaskTemplate, Labels } = spec;
   const mounts = (TaskTemplate.ContainerSpec.Mounts ?? []).filter(({ Source = "" }) => sources.includes(Source));
   return (

@@ -1,0 +1,47 @@
+import { formatRollbackCommand } from "../../base/kept-services.ts";
+import type { StackRecovery, StackRevisionDetails } from "../../model/stack/api.ts";
+import type { Api } from "../api/api.ts";
+import { describePromotion } from "../service/wait.ts";
+import { escapeLine } from "../text/escape.ts";
+import { listRevisions } from "./revisions.ts";
+
+/* The advice after a paused or failed revision. The managers choose the rollback, so that it does not harm a database. */
+
+/** Returns the commands that continue and abort a paused revision. */
+export function describeCanaryPause(stack: string, { Services, Recovery }: StackRevisionDetails): string {
+  const held = Services.filter(({ State }) => State === "held").map(({ Name }) => Name);
+  if (held.length === 0) return "";
+  if (Recovery === undefined || Recovery.Keep.length === 0)
+    return describePromotion(held, `skein stack rollback ${stack}`);
+  return describePromotion(held, formatRollbackCommand(stack, Recovery.To, Recovery.Keep)) + explainKeep(Recovery);
+}
+
+/** Returns the command that leads from a failed revision to a working stack. */
+export async function describeRecovery(api: Api, stack: string, revision: StackRevisionDetails): Promise<string> {
+  const recovery = revision.Recovery ?? (await findLegacyRecovery(api, stack, revision));
+  if (recovery === undefined) return "";
+  const { To, Keep, IsRepeat } = recovery;
+  const goal =
+    IsRepeat === true
+      ? "Deploy a file with a working version of each service, or fix the cause and"
+      : revision.Kind === "rollback" && To !== revision.RollbackTo
+        ? `To return to revision ${To}, the last one that succeeded,`
+        : `To restore revision ${To}${Keep.length === 0 ? "" : ` except for ${Keep.join(", ")}`},`;
+  return `${explainKeep(recovery)}${escapeLine(`${goal} run: ${formatRollbackCommand(stack, To, Keep)}`)}\n`;
+}
+
+function explainKeep({ To, Keep }: StackRecovery): string {
+  const text = `The image or volume of ${Keep.join(", ")} in revision ${To} may not work with the current data, so --keep selects the newer version.`;
+  return Keep.length === 0 ? "" : `${escapeLine(text)}\n`;
+}
+
+/** Managers before 0.4 advise no rollback, and do not report `Running` either. */
+async function findLegacyRecovery(
+  api: Api,
+  stack: string,
+  revision: StackRevisionDetails,
+): Promise<StackRecovery | undefined> {
+  if (revision.Running !== undefined || revision.Kind === "rollback") return undefined;
+  const target = (await listRevisions(api, stack)).find(({ IsRollbackTarget }) => IsRollbackTarget);
+  return target && { To: target.Number, Keep: [] };
+}

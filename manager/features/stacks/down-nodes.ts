@@ -1,0 +1,24 @@
+import type { NodeId } from "../../../base/id.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getNodeName } from "../../../model/node/description.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isLive, isRunning, type Task } from "../../../model/task/task.ts";
+
+/* A task keeps its last reported state when its node goes down, so reports about a stack must check the node too. */
+
+function isDown(view: View, id: NodeId | undefined): id is NodeId {
+  return id !== undefined && view.node(id)?.status.state === "down";
+}
+
+/** Returns the replicas and canary tasks that are known to run, and are not being stopped. */
+export function listConfirmedTasks(view: View, { id }: Service): readonly Task[] {
+  return [...view.tasksOfService(id)].filter(
+    (task) => task.release === undefined && isRunning(task) && task.away === undefined && !isDown(view, task.nodeId),
+  );
+}
+
+/** Returns the names of the down nodes that have a task of the service, or the volumes that a task is waiting for. */
+export function listDownNodes(view: View, { id }: Service): readonly string[] {
+  const ids = [...view.tasksOfService(id)].filter(isLive).map(({ nodeId, homeId }) => nodeId ?? homeId);
+  return [...new Set(ids)].flatMap((nodeId) => (isDown(view, nodeId) ? [getNodeName(view, nodeId)] : [])).sort();
+}
