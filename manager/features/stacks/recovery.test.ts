@@ -38,6 +38,7 @@ describe("Keep", () => {
       await cluster.finish();
     }
     expect(cluster.states).toEqual(["succeeded", "failed", "failed", "failed"]);
+    await cluster.wait(30);
     const recovery = await getRecovery();
     expect(recovery).toEqual({ To: 1, Keep: [`shop_${key}`] });
     await rollBack(recovery);

@@ -1,11 +1,15 @@
 import type { View } from "../../../model/cluster/view.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
 import { isJob } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
 import type { StackRecovery } from "../../../model/stack/api.ts";
+import { toStoppedSpec } from "../../../model/stack/order.ts";
 import { listDataSources } from "../../../model/stack/spec.ts";
-import { evaluateReplicas } from "../../plan/rollout/health.ts";
+import { exitedOnItsOwn } from "../../../model/task/task.ts";
+import { evaluateReplicas, listCurrentReplicas } from "../../plan/rollout/health.ts";
 import { getServedSpec } from "./baseline.ts";
-import { type Deploy, findFallback, findStackService, getSpec, hasSucceeded, listWrittenNames } from "./history.ts";
+import { type Deploy, findFallback, findStackService, getSpec, hasSucceeded } from "./history.ts";
 import { findDataRisk, findOlderSpec, indexSpecs, listKeptServices, mayBeWorking } from "./kept-services.ts";
 import { isOnSpec, toRecordedSpec } from "./recorded-spec.ts";
 import { hasOnlyOwnFiles } from "./warnings/images.ts";
@@ -27,20 +31,33 @@ export function findKeptVersion(view: View, deploys: readonly Deploy[], name: st
     extensionLabels: service.composeFile?.extensionLabels,
     isReplaced: false,
   };
+  const current = version?.spec;
   for (const deploy of deploys.toReversed()) {
     const { revision, plan } = deploy;
     if (revision.kind !== "rollback" || hasSucceeded(deploy)) break;
-    const [entry, prior] = [plan.services, plan.prior].map((entries) => entries?.find((each) => each.name === name));
+    const prior = plan.prior?.find((entry) => entry.name === name);
     const spec = prior && view.stackSpec(prior.specId)?.spec;
-    const isWritten = entry !== undefined && entry.effect !== "keep" && listWrittenNames(deploy).has(name);
-    if (
-      spec !== undefined &&
-      (version === undefined || (isWritten && isOnSpec(view, version.spec, getSpec(view, entry))))
-    )
+    if (spec !== undefined && (version === undefined || isResultOf(view, deploy, version.spec, spec)))
       version = { spec, extensionLabels: prior?.extensionLabels, isReplaced: true };
   }
-  const isBack = version !== undefined && service !== undefined && isOnSpec(view, getServedSpec(service), version.spec);
-  return version && { ...version, isReplaced: version.isReplaced && !isBack };
+  // A later rollback may have returned the service to that spec.
+  const isBack =
+    version &&
+    current &&
+    isSame(current.Mode, version.spec.Mode) &&
+    isStopped(current) === isStopped(version.spec) &&
+    isOnSpec(view, current, version.spec);
+  return version && { ...version, isReplaced: version.isReplaced && isBack !== true };
+}
+
+/** Whether a step of the rollback has turned the spec `prior` into `spec`. */
+function isResultOf(view: View, { plan, revision }: Deploy, spec: ServiceSpec, prior: ServiceSpec): boolean {
+  const entry = plan.services.find(({ name }) => name === spec.Name);
+  return plan.steps.slice(0, revision.step).some((step) => {
+    if (!("name" in step) || step.name !== spec.Name) return false;
+    if (step.kind === "stop") return isOnSpec(view, spec, toStoppedSpec(prior));
+    return entry !== undefined && entry.effect !== "keep" && isOnSpec(view, spec, getSpec(view, entry));
+  });
 }
 
 /** Returns the services that have, or had before a failed rollback, data with which the target's spec may not work. */
@@ -50,7 +67,11 @@ export function listServicesAtRisk(view: View, deploys: readonly Deploy[], targe
   const names = new Set(deploys.flatMap(({ plan }) => plan.services.map(({ name }) => name)));
   const hasFailed = (name: string): boolean => {
     const service = findStackService(view, stack, name);
-    return service === undefined || failure?.Service === name || evaluateReplicas(view, service).kind !== "running";
+    if (service === undefined || failure?.Service === name) return true;
+    // A task in a crash loop is running at times.
+    return (
+      evaluateReplicas(view, service).kind !== "running" || listCurrentReplicas(view, service).some(exitedOnItsOwn)
+    );
   };
   return [...names].flatMap((name) => {
     const [version, service] = [findKeptVersion(view, deploys, name), findStackService(view, stack, name)];
