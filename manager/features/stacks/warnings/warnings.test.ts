@@ -150,7 +150,8 @@ describe("an older image", () => {
     await cluster.deploy({ db: db(7) });
     expect((await cluster.deploy(upgrade, { Prune: true })).Warnings).toEqual([]);
     expect(await preview({ db: db(7) }, { Prune: true })).toEqual(downgrade);
-    expect(await rollBack()).toMatchObject({ Warnings: downgrade, Confirmations: downgrade });
+    const Notes = [expect.stringContaining(`--keep shop_${Object.keys(upgrade).join()} shop`)];
+    expect(await rollBack()).toMatchObject({ Warnings: [...downgrade, ...Notes], Confirmations: downgrade, Notes });
     expect(await preview(upgrade, { Prune: true })).toEqual([]);
   });
 
