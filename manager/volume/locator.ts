@@ -69,8 +69,8 @@ interface MountedVolume {
 const anyNodeLocation: VolumeLocation = { kind: "anywhere", preferred: [] };
 
 /**
- * Locates the volume data for the tasks of one service and spec, using the rules in docs/guides/volumes.md. The locator
- * caches what it reads, so do not use it after volumes or nodes have changed. Locate each slot only once.
+ * Locates the volume data for the tasks of one service and spec, using the rules in docs/reference/volumes.md. The
+ * locator caches what it reads, so do not use it after volumes or nodes have changed. Locate each slot only once.
  */
 export class VolumeLocator {
   readonly #view: View;

@@ -1,5 +1,6 @@
 import { parse, stringify } from "yaml";
 import { type CodeBlock, splitCommands, tutorialPage } from "./code-blocks.ts";
+import { dataRecipes } from "./data-recipes.ts";
 import { excludedBlocks, excludedCommands } from "./exclusions.ts";
 import { composeFiles, recipes, writeDockerfile } from "./recipes.ts";
 
@@ -40,7 +41,9 @@ function planShell(block: CodeBlock): Plan {
   const exclusions = allCommands.map((command) => excludedCommands.find(({ matches }) => matches.test(command)));
   const runnable = allCommands.filter((_, index) => exclusions[index] === undefined);
   if (runnable.length === 0) return { kind: "excluded", reason: exclusions[0]?.reason ?? "only comments" };
-  const matchingRecipes = recipes.filter(({ matches }) => runnable.some((command) => matches.test(command)));
+  const matchingRecipes = [...recipes, ...dataRecipes].filter(({ matches }) =>
+    runnable.some((command) => matches.test(command)),
+  );
   const needsLab = matchingRecipes.some((recipe) => recipe.needsLab === true);
   const replacements = [
     ...matchingRecipes.flatMap(({ replace = [] }) => replace),

@@ -21,19 +21,15 @@ export interface Recipe {
 }
 
 /** The short monitor period saves five seconds in every example that waits for an update. */
-const createService =
+export const createService =
   "docker service create --detach --no-resolve-image --stop-grace-period 0s --update-monitor 200ms --rollback-monitor 200ms";
-const idleContainer = "busybox:latest sleep 1d";
-const waitUntilRunning = (service: string): string =>
+export const idleContainer = "busybox:latest sleep 1d";
+export const waitUntilRunning = (service: string): string =>
   `retry sh -c 'docker service ps ${service} --format "{{.CurrentState}}" | grep -q ^Running'`;
 const backupCommands = [
   "age-keygen -o backup.key",
   'skein swarm backup --recipient "$(age-keygen -y backup.key)" swarm.age',
 ] as const;
-const createVolumeWithData = (node: string, volume: string): string =>
-  `on ${node} docker run --rm --volume ${volume}:/data busybox sh -c 'echo ${node} >/data/origin'`;
-const waitForCopies = (volume: string, copies: number): string =>
-  `retry sh -c 'test "$(skein volume ls | grep ^${volume} | grep -vc empty)" = ${copies}'`;
 
 /** Writes a Dockerfile, and keeps the other examples' files out of the build context. */
 export const writeDockerfile =
@@ -185,13 +181,20 @@ export const recipes: readonly Recipe[] = [
     replace: [[/(restore .*--advertise-addr) \S+/, "$1 $SPARE"]],
   },
   {
+    matches: /^skein swarm resume$/,
+    before: [...backupCommands, "use spare", "skein swarm restore --key-file backup.key swarm.age"],
+    replace: [[/resume$/, "$& --yes"]], // The original cluster is still running.
+  },
+  {
     matches: /^docker swarm unlock$/,
+    before: ["docker swarm update --autolock=true"],
     replace: [[/^docker swarm unlock$/, "docker swarm unlock-key -q >key; restart_m1; $& <key"]],
     after: ["docker node ls"],
   },
 
   // Remote access.
-  { matches: /^skein access revoke alice/, after: ["test -s alice/key.pem"] },
+  { matches: /^skein access grant alice .*--expires/, after: ["test -s alice/key.pem"] },
+  { matches: /^skein access revoke alice/, before: ["skein access grant alice --role view"] },
   { matches: /DOCKER_CERT_PATH=\$PWD\/alice/, before: ["skein access grant alice --role view"] },
 
   {
@@ -268,37 +271,6 @@ export const recipes: readonly Recipe[] = [
       `docker run --detach --name standalone ${idleContainer}`,
     ],
     replace: [[/CONTAINER/, "standalone"]],
-  },
-  {
-    matches: /^skein volume \w+ shop_data/,
-    needsLab: true,
-    before: [
-      createVolumeWithData("w1", "shop_data"),
-      createVolumeWithData("w2", "shop_data"),
-      waitForCopies("shop_data", 2),
-    ],
-  },
-  {
-    matches: /^skein service move db --to w2/,
-    needsLab: true,
-    before: [
-      createVolumeWithData("w1", "moving_data"),
-      waitForCopies("moving_data", 1),
-      `${createService} --name db --mount src=moving_data,dst=/data ${idleContainer}`,
-      waitUntilRunning("db"),
-    ],
-    after: ["on w2 retry sh -c 'docker exec $(docker ps -q -f name=^db.1) grep w1 /data/origin'"],
-  },
-  {
-    matches: /volume export db_data/,
-    needsLab: true,
-    before: [
-      createVolumeWithData("w1", "db_data"),
-      waitForCopies("db_data", 1),
-      `${createService} --name db --mount src=db_data,dst=/data ${idleContainer}`,
-      waitUntilRunning("db"),
-    ],
-    after: ["on w2 retry sh -c 'docker exec $(docker ps -q -f name=^db.1) grep w1 /data/origin'"],
   },
 ];
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { cacheDirectory } from "../../../deploy/images/cache.ts";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
-import { readCodeBlocks } from "../../docs/code-blocks.ts";
+import { readCodeBlocks, splitCommands } from "../../docs/code-blocks.ts";
 import { eventually } from "../harness/cluster.ts";
 import { DatabaseLab } from "./harness.ts";
 
@@ -13,7 +13,9 @@ import { DatabaseLab } from "./harness.ts";
 const shop = new DatabaseLab("drill");
 const { lab, directory } = shop;
 const s3 = { id: "DRILLKEYID", secret: "drill/secret+key#1;x", port: 9100 };
-const examples = readCodeBlocks().filter(({ skipReason }) => skipReason?.includes("backup-drill.long.ts"));
+const examples = readCodeBlocks()
+  .filter(({ skipReason }) => skipReason?.includes("backup-drill.long.ts"))
+  .map(({ text }) => splitCommands(text).join("\n"));
 const unusedExamples = new Set(examples);
 let rclone = "";
 
@@ -57,13 +59,13 @@ async function recreateLab(): Promise<void> {
 
 /** Finds the guide's code block that contains `text`, and runs that block on the manager. */
 function runExample(text: string): Promise<string> {
-  const example = examples.find((block) => block.text.includes(text));
+  const example = examples.find((commands) => commands.includes(text));
   if (example === undefined) throw new Error(`the guide has no example with "${text}"`);
   unusedExamples.delete(example);
-  const commands = example.text.replaceAll("https://s3.example.com", `http://${lab.host("client").address}:${s3.port}`);
+  const script = example.replaceAll("https://s3.example.com", `http://${lab.host("client").address}:${s3.port}`);
   return shop.run(
     "m1",
-    `export AWS_ACCESS_KEY_ID=${s3.id} AWS_SECRET_ACCESS_KEY='${s3.secret}' RESTIC_CACHE_DIR=$PWD/cache\n${commands}`,
+    `export AWS_ACCESS_KEY_ID=${s3.id} AWS_SECRET_ACCESS_KEY='${s3.secret}' RESTIC_CACHE_DIR=$PWD/cache\n${script}`,
   );
 }
 
