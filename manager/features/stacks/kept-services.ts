@@ -25,11 +25,11 @@ export function findOlderSpec(
   older: ReadonlyMap<string, ServiceSpec>,
   exists: (name: string) => boolean,
 ): ServiceSpec | undefined {
-  const sources = listDataSources(spec);
+  const sources = new Set(listDataSources(spec));
   return (
     older.get(spec.Name) ??
     [...older.values()].find(
-      (other) => !exists(other.Name) && listDataSources(other).some((source) => sources.includes(source)),
+      (other) => !exists(other.Name) && listDataSources(other).some((source) => sources.has(source)),
     )
   );
 }

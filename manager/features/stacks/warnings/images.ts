@@ -18,8 +18,9 @@ export function listDowngrades(transition: Transition): readonly string[] {
   let history: ReadonlyMap<string, readonly Version[]> | undefined;
   return changed.flatMap(({ name, before, after }) => {
     if (after === undefined || isJob(after.spec)) return [];
+    const sources = new Set(listDataSources(after.spec));
     const listShared = ({ spec }: ConfiguredService): readonly string[] =>
-      listDataSources(spec).filter((source) => listDataSources(after.spec).includes(source));
+      listDataSources(spec).filter((source) => sources.has(source));
     // A renamed service takes over the data of a removed service.
     const current = before ?? removed.find((service) => listShared(service).length > 0);
     if (current === undefined || listShared(current).length === 0) return [];
@@ -50,7 +51,8 @@ export function listDowngrades(transition: Transition): readonly string[] {
 /** An image that was built or pushed is usually the user's application, whose volumes hold plain files such as uploads. */
 export function hasOnlyOwnFiles(view: View, spec: ServiceSpec, sources: readonly string[]): boolean {
   const { TaskTemplate, Labels } = spec;
-  const mounts = (TaskTemplate.ContainerSpec.Mounts ?? []).filter(({ Source = "" }) => sources.includes(Source));
+  const names = new Set(sources);
+  const mounts = (TaskTemplate.ContainerSpec.Mounts ?? []).filter(({ Source = "" }) => names.has(Source));
   return (
     needsImageStore(view, { spec: TaskTemplate, serviceLabels: Labels }) &&
     !mounts.some((mount) => isDatabaseDirectory(spec, mount))
