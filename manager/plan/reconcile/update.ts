@@ -11,7 +11,7 @@ import type { ConfiguredService, UpdateStatus } from "../../../model/service/ser
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { describeTaskFailure } from "../../../model/service/update-failure.ts";
 import { failsReadyCheck } from "../../../model/task/checks.ts";
-import { type ClosedPorts, describeClosedPorts } from "../../../model/task/closed-ports.ts";
+import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import {
   compareStates,
   exitedOnItsOwn,
@@ -42,6 +42,7 @@ import { findLateCrash } from "./late-crash.ts";
 import { isCompletedOneShot } from "./one-shot.ts";
 import { isOutdated } from "./outdated.ts";
 import { wasRetried } from "./start-retry.ts";
+import { findReadyDeadline } from "./unready.ts";
 import { createRepairClock, findPrimarySlot, hasOtherOldTasks, isReachable, sortForUpdate } from "./update-order.ts";
 import { isUpdateTask } from "./update-tasks.ts";
 
@@ -129,8 +130,13 @@ function advanceUpdate(
   const overdue = unreachable.find(({ closed }) => closed.isOverdue === true);
   if (overdue !== undefined) {
     const action = isTooLateToRollBack(service, status.startedAt) ? { FailureAction: "pause" as const } : config;
-    return { actions: [handleFailure(service, status, action, overdue.task, overdue.closed)], wakeAt: never };
+    const cause = describeClosedPorts(overdue.closed);
+    return { actions: [handleFailure(service, status, action, overdue.task, cause)], wakeAt: never };
   }
+  const replicas = slots.flatMap(({ wanted }) => wanted);
+  const deadline = findReadyDeadline(input.view, { ...service, updateStatus: status }, created, replicas);
+  if (deadline !== undefined && deadline.at <= now)
+    return { actions: [handleFailure(service, status, config, deadline.task, deadline.cause)], wakeAt: never };
 
   const busyTasks = created.filter((task) => getBusyUntil(task, config) > now);
   const limit = (config.Parallelism ?? 1) === 0 ? never : (config.Parallelism ?? 1) - countRestartingSlots(input);
@@ -150,7 +156,7 @@ function advanceUpdate(
   ];
   const statusActions: readonly Action[] = currentStatus === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
-    { actions: statusActions, wakeAt: kept?.until ?? never },
+    { actions: statusActions, wakeAt: Math.min(kept?.until ?? never, deadline?.at ?? never) },
     ...startedSteps,
     ...[...repairs, ...replacements].filter((step) => step.actions.length === 0),
     { actions: [], wakeAt: repairs.length === 0 ? never : getMinimum(repairTimes) },
@@ -406,12 +412,11 @@ function handleFailure(
   status: UpdateStatus,
   config: UpdateConfig,
   task: Task,
-  closed?: ClosedPorts,
+  unreadyCause?: string,
 ): Action {
-  const failure =
-    closed === undefined ? describeTaskFailure(task) : { cause: describeClosedPorts(closed), taskId: task.id };
+  const failure = unreadyCause === undefined ? describeTaskFailure(task) : { cause: unreadyCause, taskId: task.id };
   const cause =
-    closed === undefined
+    unreadyCause === undefined
       ? `due to failure or early termination of task ${task.id}`
       : `because task ${task.id} is not ready: ${failure.cause}`;
   const wantsRollback = config.FailureAction === "rollback";

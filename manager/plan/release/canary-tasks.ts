@@ -12,6 +12,7 @@ import { groupSlotsByNumber } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
 import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
 import { getStartRetry } from "../reconcile/start-retry.ts";
+import { findReadyDeadline } from "../reconcile/unready.ts";
 import { setPhase, setStatus } from "./status.ts";
 
 /*
@@ -75,9 +76,14 @@ export function advanceCanaries(
     const reason = `task ${task.id} is not ready: ${describeClosedPorts(closed)}`;
     return setStatus(service, failCanaries(service, reason, task.id));
   }
+  const deadline = findReadyDeadline(context.view, service, activeCanaries, tasks.replicas);
+  if (deadline !== undefined && deadline.at <= context.now) {
+    const { task, cause } = deadline;
+    return setStatus(service, failCanaries(service, `task ${task.id} is not ready: ${cause}`, task.id));
+  }
   const actions = fillSlots(activeCanaries, selectSlots(tasks.replicas, activeCanaries, count), canary, context);
   if (actions.length > 0) return { actions, wakeAt: never };
-  return reportProgress(activeCanaries, count, canary, service);
+  return { ...reportProgress(activeCanaries, count, canary, service), wakeAt: deadline?.at ?? never };
 }
 
 /** A failed start counts against the new version only if no other node is left to try. */
