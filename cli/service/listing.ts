@@ -104,5 +104,10 @@ function formatReplicas(service: Service): string {
   if (Mode.GlobalJob !== undefined)
     return `${replicaCounts} (${CompletedTasks}/${DesiredTasks + CompletedTasks} completed)`;
   const max = TaskTemplate.Placement?.MaxReplicas ?? 0;
-  return Mode.Global === undefined && max > 0 ? `${replicaCounts} (max ${max} per node)` : replicaCounts;
+  const unready = service.ServiceStatus?.UnreadyTasks ?? 0;
+  const notes = [
+    ...(unready > 0 ? [`${unready} not ready`] : []),
+    ...(Mode.Global === undefined && max > 0 ? [`max ${max} per node`] : []),
+  ];
+  return notes.length === 0 ? replicaCounts : `${replicaCounts} (${notes.join(", ")})`;
 }

@@ -78,6 +78,8 @@ export interface TaskCounts {
   readonly RunningTasks: number;
   readonly DesiredTasks: number;
   readonly CompletedTasks: number;
+  /** The running tasks that fail their `ready` check. Absent if there are none. Skein extension. */
+  readonly UnreadyTasks?: number;
 }
 
 export interface JobStatus {

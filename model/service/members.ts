@@ -21,3 +21,20 @@ export function getMajority({ Mode, TaskTemplate }: Pick<ServiceSpec, "Mode" | "
 export function keepsMajority(spec: Pick<ServiceSpec, "Mode" | "TaskTemplate">): boolean {
   return getMajority(spec) > 0 && (spec.Mode.Replicated?.Replicas ?? 1) >= 3 && mountsData(spec.TaskTemplate);
 }
+
+/**
+ * Returns a warning if `replicas` is no majority of the set. The remaining members still count the removed ones, until
+ * they are also removed in the application. Scaling to 0 only stops the set.
+ */
+export function describeLostMajority(before: ServiceSpec, replicas: number): string | undefined {
+  if (!keepsMajority(before) || replicas === 0 || replicas >= getMajority(before)) return undefined;
+  const from = before.Mode.Replicated?.Replicas;
+  return `service ${before.Name} keeps only ${replicas} of its ${from} members, which is no majority, so it may stop accepting writes: keep ${from} replicas until you have removed the other members in the application`;
+}
+
+/** Like `describeLostMajority`, for any change of the spec. */
+export function describeRemovedMembers(before: ServiceSpec | undefined, after: ServiceSpec): string | undefined {
+  return before && isMember(after.TaskTemplate)
+    ? describeLostMajority(before, after.Mode.Replicated?.Replicas ?? 0)
+    : undefined;
+}

@@ -58,6 +58,13 @@ export function passesPrimaryCheck({ status }: Pick<Task, "status">): boolean {
   return status.checks?.primary?.isPassing === true;
 }
 
+/** Returns undefined if one of a service's running tasks passes the `primary` check, or if there is no such task. */
+export function describeMissingPrimary(running: readonly Task[]): string | undefined {
+  if (running.length === 0 || running.some(passesPrimaryCheck)) return undefined;
+  const output = running.find(({ away }) => away === undefined)?.status.checks?.primary?.output;
+  return `no task passes the primary check${output ? `: ${output}` : ""}`;
+}
+
 /**
  * Returns the checks that the task runs. Changed labels apply at once to the tasks that stay. A task that an update has
  * yet to replace keeps the checks of its own spec, because all old tasks could fail the new checks at the same time.

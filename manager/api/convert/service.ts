@@ -6,7 +6,8 @@ import { getReportedUpdateState, getRequestedService } from "../../../model/rele
 import { findActiveRun } from "../../../model/service/job-run.ts";
 import { getMode, isJob, type Mode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../../../model/service/spec.ts";
-import type { Task } from "../../../model/task/task.ts";
+import { failsReadyCheck } from "../../../model/task/checks.ts";
+import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { withTaskNetworks } from "./adjust-spec.ts";
 import { buildResponse, convertMeta, formatOptionalRfc3339, formatRfc3339, zeroTime } from "./meta.ts";
 
@@ -120,12 +121,14 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
     const completedTasks = isJob(service.spec) ? countedTasks.filter((task) => task.status.state === "complete") : [];
     return new Set(completedTasks.map((task) => getCompletionKey(mode.kind, task))).size;
   };
+  const isCounted = ({ status, away }: Task): boolean =>
+    status.state === "running" && !status.isInterrupted && away === undefined;
+  const UnreadyTasks = count((task) => isCounted(task) && isDesiredAlive(task) && failsReadyCheck(task));
   return {
-    RunningTasks: count(
-      ({ status, away }) => status.state === "running" && !status.isInterrupted && away === undefined,
-    ),
+    RunningTasks: count(isCounted),
     DesiredTasks: countDesiredTasks(),
     CompletedTasks: countCompletedTasks(),
+    ...(UnreadyTasks > 0 && { UnreadyTasks }),
   };
 }
 

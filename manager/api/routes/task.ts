@@ -2,8 +2,8 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { formatTaskName } from "../../../model/service/service.ts";
 import { isBackend, isUnconfirmed, selectBackends } from "../../../model/task/backends.ts";
-import { passesPrimaryCheck } from "../../../model/task/checks.ts";
-import { type Task, taskStates } from "../../../model/task/task.ts";
+import { describeMissingPrimary, describeUnready, passesPrimaryCheck } from "../../../model/task/checks.ts";
+import { isRunning, type Task, taskStates } from "../../../model/task/task.ts";
 import { getAnonymousVolumeWarning } from "../../volume/anonymous-volumes.ts";
 import type { ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
@@ -23,7 +23,7 @@ export function taskRoutes(): readonly ClusterRoute[] {
 
 const taskFilterKeys = ["id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date"];
 
-async function listTasks(manager: ReadBackend, { query }: Call): Promise<ApiResponse> {
+async function listTasks(manager: ReadBackend, { query, headers }: Call): Promise<ApiResponse> {
   const filters = readFilters(query, taskFilterKeys);
   const view = manager.view();
   const now = manager.now();
@@ -39,9 +39,10 @@ async function listTasks(manager: ReadBackend, { query }: Call): Promise<ApiResp
     (upToDate === undefined || manager.isUpToDate(task) === upToDate) &&
     matches(task, filters);
   const ingressOf = createIngressLookup(view);
+  const isDockerProgress = upToDate === true && headers["user-agent"]?.startsWith("Docker-Client/") === true;
   return jsonList([...candidates], (task) =>
     matchesFilters(task)
-      ? convertTask(task, {
+      ? convertTask(isDockerProgress ? toProgressTask(view, task) : task, {
           networkOf: (id) => view.network(id),
           ingressOf,
           volumeWarning: getVolumeWarning(view, task),
@@ -50,6 +51,16 @@ async function listTasks(manager: ReadBackend, { query }: Call): Promise<ApiResp
         })
       : undefined,
   );
+}
+
+/** `docker` reports that a service has converged once its tasks run, so it sees a task as starting until the checks pass. */
+function toProgressTask(view: View, task: Task): Task {
+  const { status, serviceId, away } = task;
+  if (status.checks === undefined || !isRunning(task) || away !== undefined) return task;
+  const error =
+    describeUnready(task) ??
+    (status.checks.primary && describeMissingPrimary([...view.tasksOfService(serviceId)].filter(isRunning)));
+  return error === undefined ? task : { ...task, status: { ...status, state: "starting", error } };
 }
 
 async function getTask(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {

@@ -7,10 +7,11 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getReportedUpdateState, getServingService, isCanaryPhase, isReplica } from "../../../model/release/hold.ts";
 import { getStableAt } from "../../../model/service/crash-loop.ts";
+import { describeRemovedMembers } from "../../../model/service/members.ts";
 import { type ConfiguredService, getMode, isJob } from "../../../model/service/service.ts";
 import { describeTaskFailure, type UpdateFailure } from "../../../model/service/update-failure.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
-import { describeUnready, failsReadyCheck, passesPrimaryCheck } from "../../../model/task/checks.ts";
+import { describeMissingPrimary, describeUnready, failsReadyCheck } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import {
   compareByAge,
@@ -98,11 +99,17 @@ function withCheckResults(service: ConfiguredService, replicas: readonly Task[],
   const { ready, primary } = getServiceSettings(service.spec).checks;
   const running = replicas.filter(isRunning);
   if (health.kind !== "running" || (ready ?? primary) === undefined || running.length === 0) return health;
-  if (primary !== undefined && !running.some(passesPrimaryCheck)) {
-    const output = running.find(({ away }) => away === undefined)?.status.checks?.primary?.output;
-    return { kind: "starting", message: `no task passes the primary check${output ? `: ${output}` : ""}` };
-  }
-  return { ...health, stableAt: Math.max(health.stableAt, service.meta.updatedAt + checkReportMs) };
+  const message = primary && describeMissingPrimary(running);
+  if (message !== undefined) return { kind: "starting", message };
+  const resultsAt = service.meta.updatedAt + checkReportMs + getMajorityLossMs(service);
+  return { ...health, stableAt: Math.max(health.stableAt, resultsAt) };
+}
+
+/** After a set is scaled below its majority, the checks keep passing until they have used up their retries. */
+function getMajorityLossMs({ spec, previousSpec }: ConfiguredService): number {
+  if (describeRemovedMembers(previousSpec, spec) === undefined) return 0;
+  const checks = Object.values(getServiceSettings(spec).checks);
+  return getMaximum(checks.map(({ intervalMs, timeoutMs, retries }) => intervalMs + retries * timeoutMs));
 }
 
 /** Returns the replicas that have the service's spec, oldest first. */
