@@ -89,6 +89,8 @@ export interface WaitTarget {
    * update is still running its release command or canary tasks.
    */
   readonly ignoresReleaseAndCanary?: boolean;
+  /** Set if the command has scaled a set of members below its majority. Its tasks may then run without being usable. */
+  readonly hasLostMajority?: boolean;
   /**
    * The slot whose data the command has replaced, or 0 for a global service. The command waits only for this slot. Its
    * task must keep running, so even exit code 0 is a failure.

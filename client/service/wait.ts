@@ -55,7 +55,13 @@ export async function waitForServices(
     return reportTimeout(context, { views, states, outage }, getTimeoutMs(options));
   if (options.skipsMonitor === true) return 0;
   printTaskWarnings(context, views);
-  return reportKeptImages(context, targets) || reportConverged(context, views, options.quiet === true);
+  const minorities = views.filter((_, index) => targets[index]?.hasLostMajority === true);
+  for (const { name } of minorities)
+    context.terminal.warn(
+      `service ${escapeLine(name)} runs without a majority of its previous members: check that it still accepts writes\n`,
+    );
+  const isQuiet = options.quiet === true || minorities.length > 0;
+  return reportKeptImages(context, targets) || reportConverged(context, views, isQuiet);
 }
 
 export function getTimeoutMs({ timeout = defaultTimeoutNanos }: ServiceWaitOptions): number {

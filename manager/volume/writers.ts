@@ -6,12 +6,13 @@ import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { getNodeVolumeSources, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
-import { getMajority, isMember, keepsMajority } from "../../model/service/members.ts";
+import { describeRemovedMembers } from "../../model/service/members.ts";
 import { getRepository } from "../../model/service/registry-auth.ts";
 import { isJob, type Service } from "../../model/service/service.ts";
 import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
+import { formatVolumeName } from "../../model/volume/display-name.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 
 /*
@@ -167,23 +168,8 @@ export function getWriterWarnings(view: View, spec: ServiceSpec, service: Servic
   const known = new Set(before && describe(before));
   return [...new Set(describe(spec))]
     .filter((warning) => !known.has(warning))
-    .concat(describeAddedReplicas(view, spec, before), describeRemovedMembers(spec, before));
-}
-
-/** The remaining members still count the removed ones, until they are also removed in the application. */
-function describeRemovedMembers(spec: ServiceSpec, before: ServiceSpec | undefined): readonly string[] {
-  const [from, to] = [before, spec].map((each) => each?.Mode.Replicated?.Replicas ?? 0);
-  if (
-    before === undefined ||
-    !keepsMajority(before) ||
-    !isMember(spec.TaskTemplate) ||
-    !to ||
-    to >= getMajority(before)
-  )
-    return [];
-  return [
-    `service ${spec.Name} keeps only ${to} of its ${from} members, which is no majority, so it may stop accepting writes: scale it back to ${from}, and remove the other members in the application first`,
-  ];
+    .map((warning) => formatVolumeName(warning, spec))
+    .concat(describeAddedReplicas(view, spec, before), describeRemovedMembers(before, spec) ?? []);
 }
 
 /** Returns the warnings for the start of a stopped service, whose database another service may have taken over. */
@@ -199,10 +185,11 @@ export function describeRenamedVolumes(view: View, spec: ServiceSpec, service: S
   const before = service && getRequestedService(service).spec;
   const hasData = (source = ""): boolean =>
     [...view.volumesNamed(source.replace(/\{\{\s*\.Task\.Slot\s*\}\}/g, "1"))].some(mayHoldLocalData);
-  return listWrittenMounts(spec).flatMap(({ Source, Target }) => {
+  return listWrittenMounts(spec).flatMap(({ Source = "", Target }) => {
     const old = before?.TaskTemplate.ContainerSpec.Mounts?.find((mount) => mount.Target === Target)?.Source;
-    if (!hasData(old) || hasData(Source)) return [];
-    return `service ${spec.Name} starts with the empty volume ${Source} at ${Target}, and its data stays in volume ${old}: to keep using that data, mount ${old} again (in a compose file, set the volume's "name")`;
+    if (before === undefined || old === undefined || !hasData(old) || hasData(Source)) return [];
+    const [from, to] = [formatVolumeName(old, before), formatVolumeName(Source, spec)];
+    return `service ${spec.Name} starts with the empty volume ${to} at ${Target}, and its data stays in volume ${from}: to keep using that data, mount ${from} again (in a compose file, set the volume's "name")`;
   });
 }
 

@@ -1,3 +1,4 @@
+import { getIfAllowed } from "../../../client/api/api.ts";
 import type { ServiceSpec } from "../../../client/api/service-spec.ts";
 import { CliError } from "../../../client/error.ts";
 import type { WaitTarget } from "../../../client/service/convergence.ts";
@@ -5,23 +6,32 @@ import { sendSpec, wouldOnlyResumeUpdate } from "../../../client/service/spec/se
 import { waitForServices } from "../../../client/service/wait.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import { command } from "../../command.ts";
+import { yesFlag } from "../../confirm.ts";
+import { reviewScaling } from "../scale-review.ts";
 import { waitFlags } from "../spec/flags.ts";
 
 export const scale = command({
   usage: "service scale SERVICE=REPLICAS [SERVICE=REPLICAS...]",
   summary: "Scale one or more replicated services",
   about:
-    "Set the number of replicas of one or more services and wait for them to converge. Existing tasks are not restarted.",
+    "Set the number of replicas of one or more services and wait for them to converge. Existing tasks are not restarted. " +
+    "On a terminal, it asks before it scales a set of members below its majority.",
   examples: [
     ["skein service scale web=5", "Scale a service to five replicas"],
     ["skein service scale web=0 worker=2", "Scale two services (0 stops all tasks but keeps the service)"],
   ],
   next: "run 'skein service ps NAME' to see where the tasks are running",
-  flags: waitFlags,
+  flags: { ...waitFlags, yes: yesFlag },
   arguments: { min: 1 },
   run: async (context, values, rest) => {
     const { api, terminal } = context;
     const scaleRequests = rest.map(parseScaleArgument);
+    // A declined prompt must leave all services unchanged. The errors of the other services are reported below.
+    const minorities = new Set<string>();
+    for (const { name, replicas } of scaleRequests) {
+      const service = await getIfAllowed<Service>(api, `/services/${encodeURIComponent(name)}`);
+      if (service !== undefined && (await reviewScaling(context, service, replicas, values.yes))) minorities.add(name);
+    }
     const waitTargets: WaitTarget[] = [];
     for (const { name, replicas } of scaleRequests) {
       const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
@@ -33,6 +43,7 @@ export const scale = command({
         id: service.ID,
         previousUpdateStartTime: sent?.before.UpdateStatus?.StartedAt,
         ignoresReleaseAndCanary: true,
+        hasLostMajority: minorities.has(name),
       });
     }
     return values.detach === true ? 0 : waitForServices(context, waitTargets, values);

@@ -10,6 +10,8 @@ import { reportKeptImages, waitForServices } from "../../../client/service/wait.
 import type { Service } from "../../../model/api/responses.ts";
 import { getRegistryAuthHeader } from "../../api/registry-auth.ts";
 import { type Context, command } from "../../command.ts";
+import { yesFlag } from "../../confirm.ts";
+import { reviewScaling } from "../scale-review.ts";
 import { type UpdateValues, updateFlags } from "../spec/flags.ts";
 import { resolveNetworkIds, resolveRemovedNetworks } from "../spec/resolve.ts";
 import { applyUpdateFlags } from "../spec/update.ts";
@@ -29,13 +31,14 @@ export const update = command({
     ],
   ],
   next: "run 'skein service rollback NAME' to revert the last update",
-  flags: updateFlags,
+  flags: { ...updateFlags, yes: yesFlag },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     const { api, terminal } = context;
     const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
     if (values.rollback === true) rejectFlagsWithRollback(values);
     const spec = applyUpdateFlags(service.Spec, values, await resolveInputs(context, values, service));
+    const hasLostMajority = await reviewScaling(context, service, spec.Mode.Replicated?.Replicas ?? 0, values.yes);
     const sendsAuth = values["with-registry-auth"] === true;
     const auth = sendsAuth
       ? await getRegistryAuthHeader(spec.TaskTemplate.ContainerSpec.Image, context.environment)
@@ -57,6 +60,7 @@ export const update = command({
       previousUpdateStartTime: getPreviousUpdateStartTime(updateResult.before),
       isRollback,
       keptImage,
+      hasLostMajority,
     };
     return values.detach === true
       ? reportKeptImages(context, [waitTarget])
@@ -65,7 +69,7 @@ export const update = command({
 });
 
 function rejectFlagsWithRollback(values: UpdateValues): void {
-  const allowedFlags = ["rollback", "detach", "quiet", "timeout"];
+  const allowedFlags = ["rollback", "detach", "quiet", "timeout", "yes"];
   const rest = Object.entries(values).filter(([name, value]) => {
     const isFlagSet = Array.isArray(value) ? value.length > 0 : value !== undefined;
     return isFlagSet && !allowedFlags.includes(name);

@@ -1,6 +1,7 @@
 import { isDataMount } from "../../../../model/service/mount-kind.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
 import type { Mount } from "../../../../model/service/spec.ts";
+import { formatVolumeName } from "../../../../model/volume/display-name.ts";
 import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
 
@@ -11,7 +12,7 @@ interface AbandonedData {
 }
 
 interface Use {
-  readonly name: string;
+  readonly service: ServiceTransition;
   readonly mount: Mount;
 }
 
@@ -19,12 +20,12 @@ interface Use {
 export function listAbandonedData({ services, changed }: Transition): readonly AbandonedData[] {
   const written = new Set(services.flatMap(({ after }) => listDataMounts(after).map(getLocation)));
   const known = new Set(services.flatMap(({ before }) => listDataMounts(before).map(getLocation)));
-  const added = changed.flatMap((service) => listAddedMounts(service).map((mount) => ({ name: service.name, mount })));
+  const added = changed.flatMap((service) => listAddedMounts(service).map((mount) => ({ service, mount })));
   const addedLocations = new Set(added.map(({ mount }) => getLocation(mount)));
   const created = new Set(changed.flatMap(({ name, before }) => (before === undefined ? [name] : [])));
   // A service can be renamed together with its volume.
   const successorsByTarget = Map.groupBy(
-    added.filter(({ name, mount }) => created.has(name) && !known.has(getLocation(mount))),
+    added.filter(({ service, mount }) => created.has(service.name) && !known.has(getLocation(mount))),
     ({ mount }) => mount.Target,
   );
   return changed.flatMap((service) => {
@@ -34,27 +35,29 @@ export function listAbandonedData({ services, changed }: Transition): readonly A
     const [unrelated] = listAddedMounts(service);
     return listDataMounts(before).flatMap((old): readonly AbandonedData[] => {
       const [location, next] = [getLocation(old), remaining.get(old.Target)];
+      const from = formatLocation(old, before);
       if (next !== undefined && isDataMount(next) && getLocation(next) !== location)
-        return [describeSwitch(old, { name, mount: next })];
+        return [describeSwitch(from, old, { service, mount: next })];
       const isDatabase = before !== undefined && isDatabaseDirectory(before.spec, old);
       const moved = findMovedMount(old, listMounts(after));
-      if (moved !== undefined && (old.Type !== "bind" || isDatabase)) return [describeMove(name, old, moved)];
+      if (moved !== undefined && (old.Type !== "bind" || isDatabase))
+        return [describeMove(from, old, { service, mount: moved })];
       // A backup job that also mounts a database's volume does not take the place of the database.
       const isStillUsed = kept.has(location) || (isDatabase ? addedLocations : written).has(location);
       // A writable bind mount is often only configuration, whose `:ro` is missing.
       if (isStillUsed || (old.Type === "bind" && !isDatabase && after !== undefined)) return [];
       const successor =
-        after === undefined ? successorsByTarget.get(old.Target)?.[0] : unrelated && { name, mount: unrelated };
-      if (successor !== undefined) return [describeSwitch(old, successor)];
+        after === undefined ? successorsByTarget.get(old.Target)?.[0] : unrelated && { service, mount: unrelated };
+      if (successor !== undefined) return [describeSwitch(from, old, successor)];
       const subject = after === undefined ? `service ${name} is removed, and` : `service ${name}`;
-      const warning = `${subject} no longer mounts ${location}, whose data is neither copied nor deleted: to keep using that data, restore the mount`;
+      const warning = `${subject} no longer mounts ${from}, whose data is neither copied nor deleted: to keep using that data, restore the mount`;
       return [{ warning, isSwitch: after !== undefined }];
     });
   });
 }
 
-function describeSwitch(old: Mount, { name, mount }: Use): AbandonedData {
-  const [from, to] = [getLocation(old), getLocation(mount)];
+function describeSwitch(from: string, old: Mount, { service: { name, after }, mount }: Use): AbandonedData {
+  const to = formatLocation(mount, after);
   const fix = old.Type === "bind" ? "" : ` (in a compose file, set the volume's "name")`;
   const warning =
     `service ${name} no longer mounts ${from}, and starts on the empty or older data of ${to} at ${mount.Target}. ` +
@@ -69,9 +72,9 @@ function findMovedMount(old: Mount, mounts: readonly Mount[]): Mount | undefined
   return same.some((mount) => getPath(mount) === getPath(old)) ? undefined : same[0];
 }
 
-function describeMove(name: string, old: Mount, { Target }: Mount): AbandonedData {
+function describeMove(from: string, old: Mount, { service, mount }: Use): AbandonedData {
   const warning =
-    `service ${name} mounts ${getLocation(old)} at ${Target} instead of ${old.Target}. ` +
+    `service ${service.name} mounts ${from} at ${mount.Target} instead of ${old.Target}. ` +
     `If the service still uses ${old.Target}, it does not find its data, and its new writes may be lost: check the path`;
   return { warning, isSwitch: true };
 }
@@ -102,4 +105,8 @@ function expandServiceFields(template: string, name: string): string {
 
 function getLocation({ Source = "", VolumeOptions }: Mount): string {
   return VolumeOptions?.Subpath ? `${Source}/${VolumeOptions.Subpath}` : Source;
+}
+
+function formatLocation(mount: Mount, service: ConfiguredService | undefined): string {
+  return service === undefined ? getLocation(mount) : formatVolumeName(getLocation(mount), service.spec);
 }

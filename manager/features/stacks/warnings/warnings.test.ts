@@ -14,6 +14,7 @@ beforeEach(() => {
 
 const route = (host: string): string => `skein.http.host=${host}.test skein.http.port=80`;
 const pg = (volume: string): string => `volume=${volume}:/var/lib/postgresql/data`;
+const members = "hostname=db-{{.Task.Slot}} volume=db-{{.Task.Slot}}:/data";
 
 async function preview(file: StackFile, options: StackDeployRequest = {}): Promise<readonly string[]> {
   return (await cluster.admin.deploy(file, { ...options, DryRun: true })).Warnings;
@@ -100,7 +101,21 @@ describe("data", () => {
       "a name template that another service also has",
       { db: "volume={{.Service.Name}}-{{.Task.Slot}}:/pg", etcd: "volume={{.Service.Name}}-{{.Task.Slot}}:/etcd" },
       { db: "volume=new:/data", etcd: "volume={{.Service.Name}}-{{.Task.Slot}}:/etcd" },
-      /shop_db no longer mounts shop_db-\{\{.Task.Slot\}\}, and starts on .* of new/,
+      /shop_db no longer mounts shop_db-1, and starts on .* of new/,
+      true,
+    ],
+    [
+      "the volumes of several slots",
+      { db: "replicas=3 volume=old-{{.Task.Slot}}:/pg" },
+      { db: "replicas=2 volume=new-{{.Task.Slot}}:/pg" },
+      /no longer mounts old-\{1..3\}, and starts on .* of new-\{1..2\} at/,
+      true,
+    ],
+    [
+      "a set that loses its majority",
+      { db: `replicas=3 ${members}` },
+      { db: `replicas=1 ${members}` },
+      /keeps only 1 of its 3 members/,
       true,
     ],
     ["another host directory", { db: pg("/old") }, { db: pg("/new") }, /mounts \/old.* of \/new/, true],

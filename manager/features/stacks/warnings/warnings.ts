@@ -1,4 +1,5 @@
 import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
+import { describeRemovedMembers } from "../../../../model/service/members.ts";
 import { getLimitWarnings } from "../../../../model/service/unsupported-limits.ts";
 import type { Context } from "../../../control/context.ts";
 import { checkWithFeatures } from "../../../control/service/service.ts";
@@ -48,12 +49,19 @@ export function* listWarnings(
   return { warnings, confirmations: data.confirmations };
 }
 
-/** Returns the warnings about a switched or unmounted volume, and about an older image on newer data. */
+/** Returns the warnings about a switched or unmounted volume, an older image on newer data, and a lost majority. */
 export function listDataWarnings(transition: Transition): TransitionWarnings {
   const [data, downgrades] = [listAbandonedData(transition), listDowngrades(transition)];
+  const lostMajorities = transition.changed.flatMap(
+    ({ before, after }) => (after && describeRemovedMembers(before?.spec, after.spec)) ?? [],
+  );
   return {
-    warnings: [...data.map(({ warning }) => warning), ...downgrades],
-    confirmations: [...data.flatMap(({ warning, isSwitch }) => (isSwitch ? [warning] : [])), ...downgrades],
+    warnings: [...data.map(({ warning }) => warning), ...downgrades, ...lostMajorities],
+    confirmations: [
+      ...data.flatMap(({ warning, isSwitch }) => (isSwitch ? [warning] : [])),
+      ...downgrades,
+      ...lostMajorities,
+    ],
   };
 }
 
