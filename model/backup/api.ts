@@ -173,6 +173,7 @@ export interface RunSummary {
   readonly Warnings?: readonly string[];
   /** Absent for the cluster state. */
   readonly Service?: string;
+  /** 0 if the run belongs to no slot, such as the dump of a service's primary. */
   readonly Slot: number;
   readonly Target: string;
   readonly Hostname?: string;

@@ -2,6 +2,7 @@ import type { Instant } from "../../../../base/clock.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import type { BackupCondition, BackupList, BackupStatus, RunSummary } from "../../../../model/backup/api.ts";
+import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
 import { formatRetention } from "../../../../model/backup/retention.ts";
 import {
   type BackupRun,
@@ -254,8 +255,8 @@ const stepMessages: Readonly<Record<RunStep, string>> = {
   install: "replacing the data of the volumes",
 };
 
-function describeRestoreStep({ kind, loadsIntoPrimary }: BackupRun): string {
-  if (loadsIntoPrimary === true) return "loading the dump into the primary";
+function describeRestoreStep({ kind, loadsIntoPrimary, hostname }: BackupRun): string {
+  if (loadsIntoPrimary === true) return `loading the dump into the primary on ${hostname}`;
   return kind === "verify" ? "restoring and checking the backup" : stepMessages.restore;
 }
 
@@ -263,6 +264,8 @@ function toRunSummary(view: View, run: BackupRun): RunSummary {
   const { step, nodeId, waitingFor } = run;
   const isStuck = step === "install" && nodeId !== undefined && isNodeLost(view, nodeId);
   const stepMessage = step === "restore" ? describeRestoreStep(run) : step && stepMessages[step];
+  const service = run.service && view.service(run.service.id);
+  const usesPrimary = run.loadsIntoPrimary === true || (service !== undefined && dumpsPrimary(service.spec));
   return buildResponse<RunSummary>({
     ID: run.id,
     Kind: run.kind,
@@ -271,7 +274,7 @@ function toRunSummary(view: View, run: BackupRun): RunSummary {
     Error: run.error,
     Warnings: run.warnings,
     Service: run.service?.name,
-    Slot: run.slot,
+    Slot: usesPrimary ? 0 : run.slot,
     Target: run.target,
     Hostname: run.hostname,
     Scheduled: run.isScheduled === true,
