@@ -96,9 +96,19 @@ export class CheckRunner {
       if (!isSame(state.result, previous)) {
         record.update({ checkResults: { ...record.context.checkResults, [name]: state.result } });
         this.#onChange(record);
+        if (name === "primary" && state.result?.isPassing === true) this.#repeatFailedReadyCheck(record);
       }
       await wait(getProbeDelay(state, check, clock.monotonic()), signal).catch(() => undefined); // It rejects only if the signal aborts.
     }
+  }
+
+  /** A replica is often unready while there is no primary. Once promoted, it must not wait for its next probe. */
+  #repeatFailedReadyCheck(record: TaskRecord): void {
+    if (getCheckResults(record.context)?.ready?.isPassing !== false) return;
+    const key = `${record.id}/ready`;
+    this.#loops.get(key)?.abortController.abort();
+    this.#loops.delete(key);
+    this.update(record);
   }
 
   /** Returns undefined if the probe says nothing about the task, so that the previous result stays. */

@@ -71,6 +71,20 @@ describe("a task with checks", () => {
     expect(engine.calls.filter((call) => /^(signal|remove)/.test(call))).toEqual([]);
   });
 
+  test("repeats a failed ready check as soon as the task becomes the primary", async () => {
+    assign({ ready: check(1), primary: check(2) });
+    failingPorts.add(2);
+    await harness.start();
+    await harness.untilState("t1", "running");
+    failingPorts.add(1);
+    assign({ ready: check(1, { intervalMs: 3_600_000 }), primary: check(2) });
+    await until("the failure", () => last()?.checks?.ready?.isPassing === false);
+    await untilProbed();
+    failingPorts.clear();
+    await until("the promotion", () => last()?.checks?.ready?.isPassing === true);
+    expect(last()?.checks).toEqual({ ready: pass, primary: pass });
+  });
+
   test("keeps its container when a check is added, changed and removed", async () => {
     assign();
     await harness.start();
