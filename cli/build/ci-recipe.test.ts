@@ -1,4 +1,4 @@
-import { cpSync, readFileSync } from "node:fs";
+import { cpSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { mediaTypes } from "../../model/image/image.ts";
@@ -51,4 +51,37 @@ test("the workflow of the shop deploys and removes a preview without production'
   expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Data)).toEqual([btoa("preview")]);
   expect((await runStep(/stack rm .*/)).stdout).toContain("Removing preview shop--pr42");
   expect([...cluster.world.state.services()]).toEqual([]);
+});
+
+test("a deploy of the shop without the file of its members changes nothing, even in a script", async () => {
+  const { directory, cluster, run } = await setUpImageTest();
+  cpSync(join(import.meta.dirname, "../../deploy/examples/shop"), directory, { recursive: true });
+  renameSync(join(directory, "compose.members.yml"), join(directory, "compose.override.yml"));
+  // The in-memory cluster runs no checks, so a dependent service would never be created.
+  writeFileSync(
+    join(directory, "web.yml"),
+    "services: { web: { depends_on: !reset [] }, db: { depends_on: !reset [] } }",
+  );
+  cluster.enableProxy();
+  cluster.world.mustRun({
+    kind: "addBackupTarget",
+    id: "offsite",
+    target: { url: "/backups", key: "key", credentials: {} },
+  });
+  const deploy = (flags: string, more = {}) =>
+    run(`stack deploy --resolve-image=never --detach ${flags}`.split(" "), {
+      environment: { DB_PASSWORD: "hunter2", SHOP_HOST: "shop.test", ...more },
+    });
+  expect(await deploy("-c compose.yml -c compose.override.yml -c web.yml")).toMatchObject({ exitCode: 0 });
+  await expect.poll(() => cluster.world.state.serviceByName("ha-shop_web"), { timeout: 30_000 }).toBeDefined();
+
+  expect(await deploy("-c compose.yml")).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("host shop.test is in use outside stack shop"),
+  });
+  expect(cluster.world.state.serviceByName("shop_db")).toBeUndefined();
+  expect(await deploy("-c compose.yml --strict", { STACK: "ha-shop" })).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("no longer mounts ha-shop_db-{1..3}, and starts on the empty or older data"),
+  });
 });

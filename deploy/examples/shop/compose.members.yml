@@ -1,5 +1,9 @@
 # Replaces the shop's database with PostgreSQL under Patroni, which survives the loss of any one of three servers.
-#   skein stack deploy -c compose.yml -c compose.members.yml
+# Rename this file to compose.override.yml, so that every deploy reads it.
+#
+# With its own stack name, a deploy without this file cannot replace the members, and fails because its host is in use.
+name: ${STACK:-ha-shop}
+
 services:
   db: !override
     build: members
@@ -13,7 +17,12 @@ services:
     stop_grace_period: 1m
     deploy: { replicas: 3, placement: { max_replicas_per_node: 1 } }
     x-skein:
-      ready: { http: ":8008/read-only?lag=1MB" }
+      # Patroni's /read-only would also pass for a replica that has stopped replicating.
+      ready:
+        command: >-
+          psql -Atc "select 'ready' where not pg_is_in_recovery() or exists (select from pg_stat_wal_receiver
+          where status = 'streaming' and latest_end_lsn - pg_last_wal_replay_lsn() < 1e6)" | grep ready
+          || { echo not replicating from the primary; false; }
       primary: { http: ":8008/primary" }
       backup:
         to: offsite

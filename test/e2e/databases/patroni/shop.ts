@@ -46,7 +46,8 @@ export class Shop {
     await this.lab.up({ managers: 3, workers: 0, agents: true, images: [] });
     cpSync(`${repositoryRoot}/deploy/examples/shop`, `${this.directory}/shop`, { recursive: true });
     for (const name of ["logs", "backups"]) mkdirSync(`${this.directory}/${name}`);
-    writeFileSync(`${this.directory}/shop/.env`, "SHOP_HOST=shop.test\nSHOP_TLS=internal\nDB_PASSWORD=secret\n");
+    const variables = "STACK=shop\nSHOP_HOST=shop.test\nSHOP_TLS=internal\nDB_PASSWORD=secret\n";
+    writeFileSync(`${this.directory}/shop/.env`, variables);
     writeFileSync(`${this.directory}/shop/writers.yml`, this.#writersFile);
     for (const host of servers) await this.sh(host, `skein node update --label-add skein.ssh=${host} ${host}`);
     await this.sh("m1", `${images}\nskein backup target add --allow-local offsite ${this.directory}/backups`);
