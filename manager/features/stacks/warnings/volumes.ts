@@ -31,7 +31,7 @@ export function listAbandonedData({ services, changed }: Transition): readonly A
   return changed.flatMap((service) => {
     const { name, before, after } = service;
     const remaining = new Map(listMounts(after).map((mount) => [mount.Target, mount]));
-    const kept = new Set(listMounts(after).map(getLocation));
+    const kept = Map.groupBy(listMounts(after), getLocation);
     const [unrelated] = listAddedMounts(service);
     return listDataMounts(before).flatMap((old): readonly AbandonedData[] => {
       const [location, next] = [getLocation(old), remaining.get(old.Target)];
@@ -39,7 +39,7 @@ export function listAbandonedData({ services, changed }: Transition): readonly A
       if (next !== undefined && isDataMount(next) && getLocation(next) !== location)
         return [describeSwitch(from, old, { service, mount: next })];
       const isDatabase = before !== undefined && isDatabaseDirectory(before.spec, old);
-      const moved = findMovedMount(old, listMounts(after));
+      const moved = findMovedMount(old, kept.get(location) ?? []);
       if (moved !== undefined && (old.Type !== "bind" || isDatabase))
         return [describeMove(from, old, { service, mount: moved })];
       // A backup job that also mounts a database's volume does not take the place of the database.
@@ -65,10 +65,9 @@ function describeSwitch(from: string, old: Mount, { service: { name, after }, mo
   return { warning, isSwitch: true };
 }
 
-/** Returns the mount that has the same data, if the previous path no longer has it. */
-function findMovedMount(old: Mount, mounts: readonly Mount[]): Mount | undefined {
+/** Returns one of the mounts that have the same data, if the previous path no longer has it. */
+function findMovedMount(old: Mount, same: readonly Mount[]): Mount | undefined {
   const getPath = ({ Target }: Mount): string => Target.replace(/\/+$/, "");
-  const same = mounts.filter((mount) => getLocation(mount) === getLocation(old));
   return same.some((mount) => getPath(mount) === getPath(old)) ? undefined : same[0];
 }
 
