@@ -31,7 +31,8 @@ services:
         command: pg_dump postgres
         restore-command: >-
           until pg_isready -q; do sleep 1; done;
-          psql -q -v ON_ERROR_STOP=1 --single-transaction -c 'drop schema public cascade' -c 'create schema public' -f -
+          drop=$$(psql -Atc "select format('drop schema %I cascade;', nspname) from pg_namespace where nspname !~ '^(pg_|information_schema)'") &&
+          psql -q -v ON_ERROR_STOP=1 --single-transaction -c "$$drop" -c 'create schema public' -f -
         verify: "@weekly"
         verify-command: until pg_isready -q; do sleep 1; done; psql -c 'select count(*) from orders'
 

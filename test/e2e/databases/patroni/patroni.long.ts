@@ -26,6 +26,7 @@ afterAll(async () => {
 
 test("makes one dump of the set, and verifies it", async () => {
   await shop.query(await shop.findServer("leader"), "insert into orders (item) values ('in-the-backup')");
+  await shop.query(await shop.findServer("leader"), "create schema audit");
   await shop.sh("m1", "skein backup run shop_db");
   expect((await shop.sh("m1", "skein backup ls -q shop_db")).split("\n")).toHaveLength(1);
   await shop.sh("m1", "skein backup verify shop_db");
@@ -36,6 +37,7 @@ test("restores the dump into a new set, and all its members receive the data", a
   await shop.sh("m1", `STACK=drill SHOP_HOST=drill.test skein stack deploy --timeout 10m ${files}`);
   await shop.waitUntilComplete("drill");
   expect(await countOrders("drill", "in-the-backup")).toBe("0");
+  await shop.query(await shop.findServer("leader", "drill"), "create schema audit", "drill");
   await expect(shop.sh("m1", "skein backup restore --from shop_db drill_db")).rejects.toThrow("add --yes to confirm");
   await shop.sh("m1", "skein backup restore --yes --from shop_db drill_db");
   for (const host of servers) {
