@@ -12,7 +12,8 @@ bootstrap:
     # A failover after the loss of a server takes a little longer than ttl. Patroni supports no less than 20 seconds.
     ttl: 20
     loop_wait: 1
-    retry_timeout: 6
+    # The primary steps down if it reaches neither etcd nor all members for this long. Leave room for an election in etcd.
+    retry_timeout: 5
     # Never acknowledge a commit that only one server has.
     synchronous_mode: true
     synchronous_mode_strict: true
@@ -40,8 +41,9 @@ postgresql:
     - local all all trust
     - local replication all trust
     - host all all all scram-sha-256
-    - host replication replicator all scram-sha-256
+    - host replication postgres all scram-sha-256
   authentication:
     superuser: { username: postgres }
-    replication: { username: replicator }
+    # A second role with the same secret would be forgotten when the password changes.
+    replication: { username: postgres }
 watchdog: { mode: "off" }
