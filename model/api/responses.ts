@@ -57,6 +57,8 @@ export interface Service extends Meta {
   readonly StoppedBy?: StopCause;
   /** Included only when a list request sets `status`. */
   readonly ServiceStatus?: TaskCounts;
+  /** The size of a majority, for a set of members that keeps one by default. Skein extension. */
+  readonly Majority?: number;
   readonly JobStatus?: JobStatus;
 }
 

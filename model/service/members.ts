@@ -23,18 +23,12 @@ export function keepsMajority(spec: Pick<ServiceSpec, "Mode" | "TaskTemplate">):
 }
 
 /**
- * Returns a warning if `replicas` is no majority of the set. The remaining members still count the removed ones, until
- * they are also removed in the application. Scaling to 0 only stops the set.
+ * Returns a warning if a change leaves a set without its majority. The remaining members still count the removed ones,
+ * until they are also removed in the application. Scaling to 0 only stops the set.
  */
-export function describeLostMajority(before: ServiceSpec, replicas: number): string | undefined {
-  if (!keepsMajority(before) || replicas === 0 || replicas >= getMajority(before)) return undefined;
-  const from = before.Mode.Replicated?.Replicas;
-  return `service ${before.Name} keeps only ${replicas} of its ${from} members, which is no majority, so it may stop accepting writes: keep ${from} replicas until you have removed the other members in the application`;
-}
-
-/** Like `describeLostMajority`, for any change of the spec. */
 export function describeRemovedMembers(before: ServiceSpec | undefined, after: ServiceSpec): string | undefined {
-  return before && isMember(after.TaskTemplate)
-    ? describeLostMajority(before, after.Mode.Replicated?.Replicas ?? 0)
-    : undefined;
+  if (before === undefined || !keepsMajority(before) || !isMember(after.TaskTemplate)) return undefined;
+  const [from, to = 0] = [before, after].map(({ Mode }) => Mode.Replicated?.Replicas);
+  if (to === 0 || to >= getMajority(before)) return undefined;
+  return `service ${after.Name} keeps only ${to} of its ${from} members, which is no majority, so it may stop accepting writes: keep ${from} replicas until you have removed the other members in the application`;
 }

@@ -4,6 +4,7 @@ import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { getStopCause, isStopped } from "../../../model/labels/stopped.ts";
 import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
 import { findActiveRun } from "../../../model/service/job-run.ts";
+import { getMajority, keepsMajority } from "../../../model/service/members.ts";
 import { getMode, isJob, type Mode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../../../model/service/spec.ts";
 import { failsReadyCheck } from "../../../model/task/checks.ts";
@@ -47,6 +48,7 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
     }),
     UpdateStatus: getIdleUpdateStatus(service) ?? convertUpdate(service),
     ServiceStatus: options.tasks && countTasks(service, options.tasks),
+    Majority: keepsMajority(service.spec) ? getMajority(service.spec) : undefined,
     JobStatus: convertJob(service),
     StoppedBy: getStopCause(service),
   });

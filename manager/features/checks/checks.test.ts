@@ -171,6 +171,17 @@ test("warns when a set is scaled below its majority", () => {
   expect(warnings).toEqual([[], [expect.stringContaining("keeps only 1 of its 3 members")], []]);
 });
 
+test("gives the checks time to fail before a set without its majority converges", () => {
+  const getWaitMs = (replicas: number): number => {
+    run("update db replicas=3 max=0 hostname=db-{{.Task.Slot}} volume=db-{{.Task.Slot}}:/data", "work");
+    run("wait 10000", "work", "wait 10000", `scale db ${replicas}`, "work");
+    report({ ready: pass, primary: pass });
+    const health = evaluateHealth(script.world.state, getService());
+    return health.kind === "running" ? health.stableAt - script.world.now : Number.NaN;
+  };
+  expect([2, 1].map(getWaitMs)).toEqual([5_000, 16_000]);
+});
+
 test("replaces a task from before the service became a set, although the set has no majority yet", () => {
   run("create pg replicas=1 max=1 volume=single:/data", "work");
   const single = [...script.world.state.tasks()].find(({ serviceName }) => serviceName === "pg");
