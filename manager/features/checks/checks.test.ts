@@ -162,6 +162,13 @@ test("explains a failing check before its alert is due", () => {
   ]);
 });
 
+test("still explains two primaries once their alert is due", () => {
+  report({ ready: pass, primary: pass }, { ready: pass, primary: pass });
+  expect(explainChecks(script.world.state, getService(), script.world.now + 60_000).Warnings).toEqual([
+    expect.stringMatching(/^db has 2 primaries: /),
+  ]);
+});
+
 test("warns when a set is scaled below its majority", () => {
   const toSpec = (replicas: number) =>
     serviceSpec("pg", [`replicas=${replicas}`, "hostname=pg-{{.Task.Slot}}", "volume=pg-{{.Task.Slot}}:/data"]);

@@ -38,9 +38,12 @@ export function findCheckProblems(view: View, service: Service, now: Instant): r
   ];
 }
 
-/** A user who asks needs the answer at once, so this lists the problems that are still within their grace period. */
+/**
+ * A user who asks needs the answer at once, so this lists the problems that are still within their grace period. The
+ * explanation already has the due problems of single tasks, with their logs.
+ */
 export function explainChecks(view: View, service: Service, now: Instant): Pick<Explanation, "Warnings"> {
-  const due = new Set(findCheckProblems(view, service, now).map(({ id }) => id));
+  const due = new Set(findCheckProblems(view, service, now).flatMap(({ id, task }) => (task === undefined ? [] : id)));
   const early = findCheckProblems(view, service, now + graceMs.unready).filter(({ id }) => !due.has(id));
   return early.length === 0 ? {} : { Warnings: early.map(({ title, cause }) => `${title}: ${cause}`) };
 }
