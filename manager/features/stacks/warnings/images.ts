@@ -7,6 +7,7 @@ import { type ConfiguredService, isJob } from "../../../../model/service/service
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { listDataSources } from "../../../../model/stack/spec.ts";
 import { isRunning } from "../../../../model/task/task.ts";
+import { formatVolumeName } from "../../../../model/volume/display-name.ts";
 import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { getSpec, hasSucceeded, listDeploys, listWrittenNames } from "../history.ts";
 import type { Transition } from "./transition.ts";
@@ -43,7 +44,7 @@ export function listDowngrades(transition: Transition): readonly string[] {
       ? `the update to ${shorten(from)} has failed, so the rollback is safe if that image never started. To check whether it has converted the data, run: skein service logs ${current.spec.Name}`
       : `if ${shorten(from)} has converted that data, keep the newer image, or restore a backup`;
     return [
-      `service ${name} returns to the older image ${shorten(to)}, which may be unable to read the data in ${listShared(current).join(", ")}: ${advice}`,
+      `service ${name} returns to the older image ${shorten(to)}, which may be unable to read the data in ${formatVolumeName(listShared(current).join(", "), after.spec)}: ${advice}`,
     ];
   });
 }
