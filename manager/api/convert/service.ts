@@ -29,6 +29,7 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
     return options.insertDefaults ? withDefaults(formattedSpec) : formattedSpec;
   };
   const { endpoint } = service;
+  const { spec } = getRequestedService(service);
   const previous = options.wasLastUpdateNoOp ? getRequestedService(service).spec : service.previousSpec;
   return buildResponse<Omit<answer.Service, "AutoscaleStatus" | "FollowStatus">>({
     ...convertMeta(service.id, service.meta),
@@ -48,7 +49,7 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
     }),
     UpdateStatus: getIdleUpdateStatus(service) ?? convertUpdate(service),
     ServiceStatus: options.tasks && countTasks(service, options.tasks),
-    Majority: keepsMajority(service.spec) ? getMajority(service.spec) : undefined,
+    Majority: keepsMajority(spec) ? getMajority(spec) : undefined,
     JobStatus: convertJob(service),
     StoppedBy: getStopCause(service),
   });
