@@ -17,20 +17,23 @@ services:
         if [ ! -e /data/redis.conf ]; then
           printf '%s\n' 'dir /data' 'appendonly yes' 'protected-mode no' "replica-announce-ip $$(hostname)" >/data/redis.conf
           [ $$(hostname) = redis-1 ] || echo 'replicaof redis-1 6379' >>/data/redis.conf
-        elif ! grep -q ^replicaof /data/redis.conf; then
-          # A master that returns during Sentinel's failover accepts writes, and loses them when it is demoted.
-          sleep 20
         fi
         exec redis-server /data/redis.conf
     x-skein:
       ready: { command: "redis-cli info replication | grep -e master_link_status:up -e state=online" }
-      # A former master calls itself the master until Sentinel demotes it, but it has no replica.
-      primary: { command: "redis-cli role | grep -qx master && redis-cli info replication | grep -q state=online" }
+      # A restarted master calls itself the master and gets its replicas back, even while Sentinel promotes one of them.
+      # It would lose the writes that it accepts then, so two Sentinels must confirm it, and none may be replacing it.
+      primary:
+        command: |
+          redis-cli role | grep -qx master || exit 1
+          views=$$(for n in 1 2 3; do timeout 2 redis-cli -h sentinel-$$n -p 26379 --csv sentinel master main & done; wait)
+          case $$views in *o_down* | *failover_in_progress*) exit 1 ;; esac
+          [ $$(echo "$$views" | grep -c "\"$$(hostname)\".*\"flags\",\"master\"") -ge 2 ]
 
+  # The servers converge only once the Sentinels confirm a master, so neither service can depend on the other.
   sentinel:
     <<: *member
     hostname: "sentinel-{{.Task.Slot}}"
-    depends_on: [server]
     command:
       - sh
       - -c
