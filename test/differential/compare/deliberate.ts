@@ -47,14 +47,15 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     subject: "`Isolation` of services, tasks and their containers",
     swarm: "`default` if the spec has none",
     skein: "absent",
-    reason: "It applies only to Windows nodes.",
+    reason: "The setting applies only to Windows nodes.",
     matches: values(/(ContainerSpec|HostConfig)\.Isolation$/, undefined, "default"),
   },
   {
-    subject: "A task's `Runtime`, IPAM driver and container `RestartPolicy`; `Endpoint.Spec.Mode` without ports",
+    subject:
+      "Four fields in `inspect`: a task's `Runtime`, its IPAM driver, its container's `RestartPolicy`, and `Endpoint.Spec.Mode` of a service without ports",
     swarm: "absent",
-    skein: "`container`, `default`, `no`, `dnsrr`",
-    reason: "`inspect` shows the value in effect.",
+    skein: "`container`, `default`, `no` and `dnsrr`, in that order",
+    reason: "Skein shows the value that is in effect.",
     matches: anyOf(
       values(/^task .*: Spec\.Runtime$/, "container", undefined),
       values(/^task .*\.Spec\.IPAMOptions\.Driver\.Name$/, "default", undefined),
@@ -74,9 +75,9 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
   },
   {
     subject: "Tasks of a job's earlier runs",
-    swarm: "global job: removed; replicated job: desired state `complete`",
-    skein: "kept with their logs, desired state `shutdown`",
-    reason: "They are task history, and the history limit applies.",
+    swarm: "removed for a global job, and kept with the desired state `complete` for a replicated job",
+    skein: "kept with their logs, with the desired state `shutdown`",
+    reason: "Skein keeps these tasks like any other task history, up to the history limit.",
     matches: (difference, step) => {
       const { path, skein, swarm } = difference;
       if (getServiceWithLogDifference(difference, step).includes("-job")) return includesAll(skein, swarm);
@@ -100,7 +101,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     },
   },
   {
-    subject: "The last tasks of a network on a node, when they stop at the same time",
+    subject: "State of tasks that stop at the same time, if they were the last tasks on their node to use a network",
     swarm: "sometimes `failed`, with `error while removing network`",
     skein: "`shutdown`",
     reason: "Removing an unused network is not part of stopping a task.",
@@ -115,7 +116,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     subject: "DNS query for a name that exists on several of the client's networks",
     swarm: "answered from the first network in alphabetical order",
     skein: "answered from the network of `eth0` first",
-    reason: "Containers advertise their address on that network. `NAME.NETWORK` selects a network.",
+    reason: "Applications usually advertise the address of `eth0`. To select another network, query `NAME.NETWORK`.",
     matches: ({ path, skein, swarm }) => {
       const [[own, ...more], [other]] = [getNetworks(skein), getNetworks(swarm)];
       const isUnqualified = /^dns /.test(path) && !/\.s\d+-net\d+$/.test(path);
@@ -125,8 +126,8 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
   {
     subject: "`StopTimeout` and `MemoryReservation` of a task's container",
     swarm: "absent",
-    skein: "`--stop-grace-period` and `--reserve-memory`",
-    reason: "Docker Engine uses them when it shuts down and under memory pressure.",
+    skein: "set from `--stop-grace-period` and `--reserve-memory`",
+    reason: "Docker Engine needs these values when it shuts down, and when memory is low.",
     matches: onlySkein(/^task-container .*: (Config\.StopTimeout|HostConfig\.MemoryReservation)$/),
   },
   {
@@ -141,10 +142,10 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
       swarm.split(", ").some((record) => record === skein),
   },
   {
-    subject: "Labels, `Dns` and `DnsOptions` of task containers; `DriverOpts` of all containers",
-    swarm: "only the user's",
+    subject: "The labels, `Dns` and `DnsOptions` of a task's container, and the `DriverOpts` of any container",
+    swarm: "only the values that you have set",
     skein: "also `skein.*` entries and Skein's resolver",
-    reason: "Skein configures the engine through its public API.",
+    reason: "Skein uses these fields to configure the container, because it has only the engine's public API.",
     matches: onlySkein(
       /^task-container .*: (Config\.Labels\.skein\.|HostConfig\.Dns(Options)?\.)|container .*\.DriverOpts\.skein\./,
     ),
@@ -152,8 +153,8 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
   {
     subject: "`Links` of a task's container on a shared network",
     swarm: "absent",
-    skein: "its stack's DNS names",
-    reason: "These names must resolve within the stack.",
+    skein: "lists the DNS names of the task's stack",
+    reason: "The links keep another stack's container from taking over these names.",
     matches: (difference) =>
       onlySkein(/^task-container .*: NetworkSettings\.Networks\.[^.]+\.Links\.\d+$/)(difference) &&
       difference.skein?.startsWith("resolved-by-skein-") === true,
@@ -184,9 +185,9 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: onlySkein(/container .*: NetworkSettings\.Networks\.s\d+-[^.]+\.Gateway$/),
   },
   {
-    subject: "`NetworkID` of a stopped container that was disconnected from its first network",
-    swarm: "set for the remaining networks",
-    skein: "empty for the next network until the container starts",
+    subject: "`NetworkID` of a stopped container's other networks, after you disconnect its first network",
+    swarm: "set for every network",
+    skein: "empty for the network that is now first, until the container starts",
     reason: "Skein reconnects that network so that it provides the default route.",
     matches: onlySwarm(/^container .*: NetworkSettings\.Networks\.[^.]+\.NetworkID$/),
   },
@@ -213,9 +214,9 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
   },
   {
     subject: "`Containers` and `Peers` of `network inspect`",
-    swarm: "an `lb-NAME` endpoint, and the gossip members",
-    skein: "no such endpoint; `Peers` with `--verbose`",
-    reason: "There is no load balancer sandbox and no gossip.",
+    swarm: "`Containers` includes an `lb-NAME` endpoint, and `Peers` lists the gossip members",
+    skein: "there is no such endpoint, and `Peers` appears only with `--verbose`",
+    reason: "Skein uses neither a load balancer sandbox nor a gossip protocol.",
     matches: onlySwarm(/^network .*: (Containers\.lb-|Peers\.)/),
   },
 ];
