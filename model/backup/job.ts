@@ -212,6 +212,8 @@ export interface InstallJob {
 export const dumpFileName = "dump";
 export const stateFileName = "swarm.age";
 export const completeTag = "complete";
+/** The age at which restic considers a lock stale. A running restic process refreshes its lock every five minutes. */
+export const staleLockAgeMs = 30 * 60_000;
 
 /**
  * A snapshot in the format of `restic snapshots --json`. A node may add its own tags, such as the owner of a volume's
@@ -230,6 +232,8 @@ export interface JobPoll {
   readonly id: string;
   readonly repository: RepositoryAccess;
   readonly waitMs: number;
+  /** The host names of nodes that may have left a lock in the repository, and that a user has removed since. */
+  readonly removedHosts?: readonly string[];
 }
 
 export interface JobReport {
@@ -237,6 +241,8 @@ export interface JobReport {
   readonly error?: string;
   /** The reason why a running job is waiting, such as a repository lock. */
   readonly message?: string;
+  /** Set while a running job waits for a repository lock. */
+  readonly isLocked?: boolean;
   /** The number of bytes that the job has processed so far. For a completed job, this is the total. */
   readonly bytes?: number;
   readonly totalBytes?: number;

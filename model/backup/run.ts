@@ -40,6 +40,8 @@ export interface BackupRun
    * For a queued run, the reason why it cannot start yet. For a started run, the reason why its current job is waiting.
    */
   readonly waitingFor?: string;
+  /** Set while the job waits for a repository lock. The run then uses neither the service's tasks nor its volumes. */
+  readonly isLocked?: true;
   /** Set while the run's node or task is unavailable. */
   readonly blockedSince?: Instant;
   readonly startedAt?: Instant;

@@ -45,6 +45,8 @@ export interface Operation {
   readonly nodeId?: NodeId;
   /** Set until the operation begins to use the service's tasks or data. */
   readonly isQueued?: true;
+  /** Set while a backup waits for a repository lock, which can take half an hour. */
+  readonly isLocked?: true;
   /** The reason why the operation makes no progress, other than another operation. */
   readonly waitingFor?: string;
   /** Set while the operation keeps its replica stopped. */
@@ -62,7 +64,9 @@ export function findOperatedService(
   draft: { before(table: "backupRun", id: string): BackupRun | undefined },
 ): ServiceId | undefined {
   const run = change.table === "backupRun" ? change.row : undefined;
-  return run !== undefined && run.state !== draft.before("backupRun", run.id)?.state ? run.service?.id : undefined;
+  if (run === undefined) return undefined;
+  const before = draft.before("backupRun", run.id);
+  return run.state !== before?.state || run.isLocked !== before.isLocked ? run.service?.id : undefined;
 }
 
 export function listOperations(view: OperationView, service: Service): readonly Operation[] {
@@ -171,14 +175,15 @@ function listFailovers(view: OperationView, { failover }: Service): readonly Dat
   return [{ kind: "restore", name: `the failover to ${target ? getHostname(target) : to}`, id, slot, nodeId: to }];
 }
 
-function fromRun({ id, kind, slot, state, step, nodeId, waitingFor }: BackupRun): DataOperation {
+function fromRun({ id, kind, slot, state, step, nodeId, waitingFor, isLocked }: BackupRun): DataOperation {
   return {
     kind: kind === "backup" ? "backup" : "restore",
     name: `${kind === "recover" ? "recovery" : kind} ${id}`,
     id,
     slot,
     ...(nodeId !== undefined && { nodeId }),
-    ...(waitingFor !== undefined && { waitingFor }),
+    ...(waitingFor !== undefined && { waitingFor: waitingFor.replace(/^waiting: /, "") }),
+    ...(isLocked && { isLocked }),
     ...(state === "queued" && { isQueued: true }),
     ...(step !== "install" && { cancelCommand: `skein backup cancel ${id}` }),
   };

@@ -108,7 +108,8 @@ function decide(view: OperationView, request: Request, operation: Operation): De
   // Nothing waits for an operation that is itself waiting, so waits cannot form a cycle. A restore is the exception,
   // because it would undo whatever runs before it. It waits only for operations that have started. An automatic update
   // can always wait, because nothing waits for it.
-  const isOvertaken = operation.isQueued === true && operation.kind !== "restore" && request.kind !== "automaticUpdate";
+  const isWaiting = operation.isQueued === true || (operation.isLocked === true && operation.stopsReplica !== true);
+  const isOvertaken = isWaiting && operation.kind !== "restore" && request.kind !== "automaticUpdate";
   return decision === "wait" && isOvertaken ? "run" : decision;
 }
 

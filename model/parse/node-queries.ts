@@ -3,6 +3,7 @@ import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import type { DirectoryInfo, DirectoryQuery, FilesQuery, FilesReply } from "../backup/directory.ts";
 import type { JobPoll, JobReport, Snapshot, SnapshotQuery, StateChunk } from "../backup/job.ts";
+import type { RepositoryAccess } from "../backup/target.ts";
 import type { UsageRequest, VolumeIdentity, VolumeUsage } from "../cluster/volume.ts";
 import type {
   AccessLogEntry,
@@ -134,6 +135,8 @@ export const backupListQuery = new NodeQuery<
   { readonly snapshots: readonly Snapshot[] },
   readonly Snapshot[]
 >("backupList", parseSnapshotList);
+/** Removes the locks of the node's own restic processes that have exited, unless the repository has a valid lock. */
+export const backupUnlockQuery = new NodeQuery<RepositoryAccess, void>("backupUnlock", ignoreReply);
 /** The leader sends the chunks in order. They may arrive before the job's assignment does. */
 export const backupStateQuery = new NodeQuery<StateChunk, void>("backupState", ignoreReply);
 export const backupDirectoryQuery = new NodeQuery<DirectoryQuery, DirectoryInfo>("backupDirectory", parseDirectoryInfo);

@@ -191,7 +191,8 @@ const jobReport = objectSchema<JobReport>(
   {
     state: choice("running", "complete", "failed"),
     error: truncatedString(1_000),
-    message: truncatedString(300),
+    message: truncatedString(1_000),
+    isLocked: flag,
     bytes: count,
     totalBytes: count,
     addedBytes: keepZero(count),

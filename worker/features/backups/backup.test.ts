@@ -13,7 +13,7 @@ import {
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import { realClock } from "../../../base/io/real.ts";
-import type { BackupJob, VolumesJob } from "../../../model/backup/job.ts";
+import type { BackupJob, JobReport, VolumesJob } from "../../../model/backup/job.ts";
 import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { until } from "../../io/test/harness.ts";
 import { Repository } from "./restic/repository.ts";
@@ -283,18 +283,58 @@ describe("restic", () => {
     expect((await node.run({ kind: "commit", snapshotIds: [] })).error).toBe("the backup has no snapshots");
   });
 
-  test("removes the repository lock of a restic process that was killed on this host", async () => {
-    const { snapshotIds = [] } = await node.run(live);
-    node.wrapRestic(`echo $$ > ${node.directory}/pid`);
+  test.each(["its next job", "the leader's request"])(
+    "removes the lock of a killed restic process on %s",
+    async (trigger) => {
+      const { snapshotIds = [] } = await node.run(live);
+      node.wrapRestic(`echo $$ > ${node.directory}/pid`);
+      node.engine.onExec = async ({ onOutput }) => {
+        await onOutput?.(Buffer.alloc(2_000_000));
+        process.kill(Number(readFileSync(`${node.directory}/pid`, "utf8")), "SIGKILL");
+        await onOutput?.(Buffer.alloc(2_000_000));
+        return { exitCode: 0, messages: "" };
+      };
+      expect(await node.run(dump())).toMatchObject({ state: "failed" });
+      expect(readdirSync(`${node.repository}/locks`)).toHaveLength(1);
+      if (trigger === "its next job")
+        expect(await node.run({ kind: "commit", snapshotIds })).toEqual({ state: "complete" });
+      else await node.query("backupUnlock", node.access);
+      expect(readdirSync(`${node.repository}/locks`)).toEqual([]);
+    },
+  );
+
+  test("keeps the lock of a running restic process on the leader's request", async () => {
+    const locks: string[] = [];
     node.engine.onExec = async ({ onOutput }) => {
       await onOutput?.(Buffer.alloc(2_000_000));
-      process.kill(Number(readFileSync(`${node.directory}/pid`, "utf8")), "SIGKILL");
-      await onOutput?.(Buffer.alloc(2_000_000));
+      await node.query("backupUnlock", node.access);
+      locks.push(...readdirSync(`${node.repository}/locks`));
       return { exitCode: 0, messages: "" };
     };
-    expect(await node.run(dump())).toMatchObject({ state: "failed" });
-    expect(readdirSync(`${node.repository}/locks`)).toHaveLength(1);
-    expect(await node.run({ kind: "commit", snapshotIds })).toEqual({ state: "complete" });
+    expect(await node.run(dump())).toMatchObject({ state: "complete" });
+    expect(locks).toHaveLength(1);
+  });
+
+  test.each([
+    { minutes: 11, removedHosts: ["w9"], isRemoved: true },
+    { minutes: 4, removedHosts: ["w9"], isRemoved: false },
+    { minutes: 11, removedHosts: ["w8"], isRemoved: false },
+  ])("removes a lock of w9 after $minutes minutes and the removal of $removedHosts: $isRemoved", async (row) => {
+    const { snapshotIds = [] } = await node.run(live);
+    const lock = JSON.stringify({ time: new Date(Date.now() - row.minutes * 60_000), hostname: "w9", pid: 7 });
+    const unlocked = `${node.directory}/unlocked`;
+    node.wrapRestic(`[ -e ${unlocked} ] || case "$*" in
+      *" tag "*) echo "unable to create lock in backend: repository is already locked by PID 7" >&2; exit 1;;
+      *" list locks"*) echo ${"a".repeat(64)}; exit;;
+      *" cat lock"*) echo '${lock}'; exit;;
+      *" unlock --remove-all"*) touch ${unlocked};;
+    esac`);
+    const poll = { id: node.assign({ kind: "commit", snapshotIds }), waitMs: 20, removedHosts: row.removedHosts };
+    await until("the job to wait or end", async () => {
+      const { state, isLocked } = await node.query<JobReport>("backupJob", poll);
+      return state === "complete" || isLocked === true;
+    });
+    expect(existsSync(unlocked)).toBe(row.isRemoved);
   });
 
   test("waits while another host holds a recent repository lock", async () => {

@@ -16,6 +16,7 @@ import {
   backupJobQuery,
   backupListQuery,
   backupStateQuery,
+  backupUnlockQuery,
 } from "../../../model/parse/node-queries.ts";
 import type { Log } from "../../io/log.ts";
 import { PauseLeases } from "../../io/volumes/pause-leases.ts";
@@ -52,10 +53,20 @@ interface ActiveJob {
   readonly isInstall: boolean;
   readonly cancellation: AbortController;
   readonly ended: Promise<void>;
-  readonly progress: { bytes?: number; totalBytes?: number | undefined; message?: string | undefined };
+  readonly progress: {
+    bytes?: number;
+    totalBytes?: number | undefined;
+    message?: string | undefined;
+    isLocked?: boolean;
+  };
+  /** From the latest poll. */
+  removedHosts: readonly string[];
 }
 
-interface RepositoryUse extends Pick<RepositoryOptions, "signal" | "onWait"> {
+interface RepositoryUse
+  extends Pick<RepositoryOptions, "signal">,
+    Partial<Pick<RepositoryOptions, "onLockWait" | "getRemovedHosts">>,
+    Pick<ResticOptions, "onRetry"> {
   /**
    * The name of a temporary cache that replaces the node's cache. `--no-cache` would also read everything from the
    * target, but needs a separate request for each directory in the backup.
@@ -73,6 +84,7 @@ export class BackupRunner {
   readonly topics: Topics = {
     ...backupJobQuery.handle((poll) => this.#poll(poll)),
     ...backupListQuery.handle((query) => this.#list(query)),
+    ...backupUnlockQuery.handle((access) => this.#removeStaleLocks(access)),
     ...backupDirectoryQuery.handle((query) => this.#readDirectory(query, (url) => this.#inspectNewTarget(url))),
     ...backupFilesQuery.handle((query) => this.#readDirectory(query, () => readRepositoryFiles(query))),
     ...backupStateQuery.handle(async (chunk) => this.#getUpload(chunk.id).add(chunk)),
@@ -171,21 +183,24 @@ export class BackupRunner {
     await rm(this.#options.directory, { recursive: true, force: true });
   }
 
-  async #poll({ id, repository, waitMs }: JobPoll): Promise<JobReport> {
+  async #poll({ id, repository, waitMs, removedHosts = [] }: JobPoll): Promise<JobReport> {
     const jobCompletion = withTimeout(waitMs, this.#options.signal, async (signal) => {
       while (this.#items?.has(id) !== true) await abortable(this.#itemsChanged.promise, signal);
       const item = this.#items.get(id);
       if (item === undefined || this.#store.reports.has(id) || this.#options.signal.aborted) return;
-      await abortable((this.#activeJobs.get(id) ?? this.#start(item, repository)).ended, signal);
+      const job = this.#activeJobs.get(id) ?? this.#start(item, repository);
+      job.removedHosts = removedHosts;
+      await abortable(job.ended, signal);
     });
     await jobCompletion.catch(() => undefined); // On a timeout, respond with the job's current progress.
-    const { bytes, totalBytes, message } = this.#activeJobs.get(id)?.progress ?? {};
+    const { bytes, totalBytes, message, isLocked } = this.#activeJobs.get(id)?.progress ?? {};
     return (
       this.#store.reports.get(id) ?? {
         state: "running",
         ...(bytes !== undefined && { bytes }),
         ...(totalBytes !== undefined && { totalBytes }),
         ...(message !== undefined && { message }),
+        ...(isLocked === true && { isLocked }),
       }
     );
   }
@@ -226,7 +241,8 @@ export class BackupRunner {
       this.#uploads.delete(id);
       this.cleanUp();
     });
-    const job = { runId, repository, isInstall: item.job.kind === "install", cancellation, ended, progress };
+    const isInstall = item.job.kind === "install";
+    const job = { runId, repository, isInstall, cancellation, ended, progress, removedHosts: [] };
     this.#activeJobs.set(id, job);
     return job;
   }
@@ -261,7 +277,17 @@ export class BackupRunner {
     if (job.kind === "install") return await installVolumes(id, job, context, { onWait, signal: this.#options.signal });
     const isCheck = job.kind === "restore" ? job.verifies !== undefined : job.kind === "commit" && job.readsBack;
     const emptyCache = isCheck ? id : undefined;
-    return await this.#withRepository(access, { signal, onWait, emptyCache }, async (repository) => {
+    const use: RepositoryUse = {
+      signal,
+      emptyCache,
+      onRetry: onWait,
+      onLockWait: (reason) => {
+        progress.isLocked = reason !== undefined;
+        onWait(reason);
+      },
+      getRemovedHosts: () => this.#activeJobs.get(id)?.removedHosts ?? [],
+    };
+    return await this.#withRepository(access, use, async (repository) => {
       switch (job.kind) {
         case "volumes":
           return await backUpVolumes(job, repository, context);
@@ -297,7 +323,7 @@ export class BackupRunner {
     try {
       if (files !== undefined) await writeRepositoryFiles(join(copy, repository.path), files);
       const access = files === undefined ? repository : { ...repository, targetUrl: copy };
-      const use = { onWait: () => undefined, emptyCache: files && randomUUID() };
+      const use = { emptyCache: files && randomUUID() };
       const snapshots = await withTimeout(listTimeoutMs, this.#options.signal, (signal) =>
         this.#withRepository(access, { ...use, signal }, (opened) => opened.list(tags)),
       );
@@ -305,6 +331,12 @@ export class BackupRunner {
     } finally {
       await rm(copy, { recursive: true, force: true });
     }
+  }
+
+  async #removeStaleLocks(access: RepositoryAccess): Promise<void> {
+    await withTimeout(listTimeoutMs, this.#options.signal, (signal) =>
+      this.#withRepository(access, { signal }, (repository) => repository.removeStaleLocks()),
+    );
   }
 
   /** Reads each target in one thread at a time. A read from a hung file server blocks one of Node's few I/O threads. */
@@ -336,15 +368,21 @@ export class BackupRunner {
 
   async #withRepository<Result>(
     access: RepositoryAccess,
-    { emptyCache, ...options }: RepositoryUse,
+    {
+      emptyCache,
+      signal,
+      onRetry = () => undefined,
+      onLockWait = () => undefined,
+      getRemovedHosts = () => [],
+    }: RepositoryUse,
     work: (repository: Repository) => Promise<Result>,
   ): Promise<Result> {
     const { directory, clock } = this.#options;
     const cacheDirectory =
       emptyCache === undefined ? join(directory, "cache") : join(directory, temporaryCaches, emptyCache);
-    const restic = await Restic.open(access, { ...this.#options, cacheDirectory, onRetry: options.onWait });
+    const restic = await Restic.open(access, { ...this.#options, cacheDirectory, onRetry });
     try {
-      return await work(new Repository({ ...options, restic, clock }));
+      return await work(new Repository({ restic, clock, signal, onLockWait, getRemovedHosts }));
     } finally {
       await restic.close();
       if (emptyCache !== undefined) await rm(cacheDirectory, { recursive: true, force: true });

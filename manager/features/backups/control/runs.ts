@@ -74,7 +74,7 @@ export function assignJob(draft: Draft, run: BackupRun & { nodeId: NodeId }, ste
   // Include the run's version in the job ID. A cluster state backup restarts after each leader change, and the new
   // leader must not reuse the previous leader's job.
   const id = `${run.id}-${step.toLowerCase()}-${run.meta.version}`;
-  draft.put("backupRun", { ...omit(run, ["waitingFor"]), step, job: { id, spec } });
+  draft.put("backupRun", { ...omit(run, ["waitingFor", "isLocked"]), step, job: { id, spec } });
 }
 
 /** Ends the run, and marks it as failed if `error` is set. If the run stopped a task, that task is restarted. */
@@ -86,6 +86,7 @@ export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: I
       "job",
       "backup",
       "waitingFor",
+      "isLocked",
       "blockedSince",
       "outsideData",
       "repositoryWarning",

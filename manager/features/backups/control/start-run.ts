@@ -65,6 +65,7 @@ function areConflicting(run: BackupRun, other: BackupRun): boolean {
   // Pruning conflicts with every other run on the same repository: it needs the same lock, and it rewrites files that a
   // restore would read.
   if (isSameRepository && (kinds.includes("prune") || kinds.every((kind) => kind === "backup"))) return true;
+  if (other.isLocked === true && other.heldAt === undefined) return false;
   // Only one run at a time can stop a service.
   const isSameService = run.service !== undefined && run.service.id === other.service?.id;
   return isSameService && !kinds.includes("verify") && !kinds.includes("prune");

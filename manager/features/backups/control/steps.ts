@@ -76,6 +76,11 @@ export function applyJobReport(
 ): void {
   const stored = draft.get("backupRun", id);
   if (stored?.job?.id !== jobId || stored.nodeId === undefined || stored.step === "stopping") return;
+  if (mayBeOutdated(stored) && report.isLocked !== true) {
+    const fields = ["step", "job", "nodeId", "hostname", "startedAt", "waitingFor", "isLocked"] as const;
+    draft.put("backupRun", { ...omit(stored, fields), state: "queued" });
+    return;
+  }
   const { spec } = stored.job;
   const run = { ...withProgress(stored, report), nodeId: stored.nodeId };
   recordDamage(draft, run, report, context.now);
@@ -83,6 +88,14 @@ export function applyJobReport(
   else if (report.state === "complete")
     applyOrFailRun(draft, run, context, (nestedDraft) => completeJob(nestedDraft, run, { spec, report }, context));
   else if (!isSame(run, stored)) draft.put("backupRun", run);
+}
+
+/**
+ * Other operations overtake a backup that waits for a repository lock. If it has not read the data yet, it starts over
+ * afterwards, because its task may have been replaced, or a release command may be running.
+ */
+function mayBeOutdated({ isLocked, service, step, heldAt }: BackupRun): boolean {
+  return isLocked === true && service !== undefined && heldAt === undefined && (step === "warmUp" || step === "store");
 }
 
 function failJob(draft: Draft, run: StartedRun, error: string, context: RunContext): void {
@@ -113,11 +126,12 @@ function explainInterruptedDump(
 
 function withProgress(
   run: BackupRun,
-  { bytes, totalBytes, addedBytes, pausedMs, message, state }: JobReport,
+  { bytes, totalBytes, addedBytes, pausedMs, message, isLocked, state }: JobReport,
 ): BackupRun {
   const isTransfer = run.step === "warmUp" || run.step === "store" || run.step === "restore";
   return {
-    ...omit(run, ["waitingFor"]),
+    ...omit(run, ["waitingFor", "isLocked"]),
+    ...(state === "running" && isLocked === true && { isLocked }),
     ...(state === "running" && message !== undefined && { waitingFor: message }),
     ...(isTransfer && bytes !== undefined && { bytes }),
     ...(isTransfer && totalBytes !== undefined && { totalBytes }),

@@ -8,6 +8,7 @@ import {
 } from "../../../io/controller/controller.ts";
 import { createDraft } from "../../../store/draft.ts";
 import { advanceBackups } from "../control/advance.ts";
+import { planUnlocks } from "./left-locks.ts";
 import { StepPoller } from "./supervise-step.ts";
 
 export function planBackups(port: LeaderPort, { view, now }: PlanContext): Plan {
@@ -15,7 +16,7 @@ export function planBackups(port: LeaderPort, { view, now }: PlanContext): Plan 
   const jobs: Job[] = view
     .find("backupRun", "state", "unfinished")
     .filter(({ step }) => step !== undefined && step !== "stopping")
-    .map((run) => new StepPoller(port, run));
+    .flatMap((run) => [new StepPoller(port, run), ...planUnlocks(port, view, run)]);
   const advance = { key: "advance", failure: "failed to update the state of backup runs; retrying" };
   try {
     // Do a dry run first, and submit the command only if it would change something. This avoids an unnecessary

@@ -9,6 +9,7 @@ import type { BackupTarget, RepositoryAccess } from "../../../../model/backup/ta
 import type { NodeClient } from "../../../../model/node/query.ts";
 import { backupJobQuery } from "../../../../model/parse/node-queries.ts";
 import type { Job, LeaderPort } from "../../../io/controller/controller.ts";
+import { listRemovedHosts } from "./left-locks.ts";
 import { getRepositoryAccess, listSnapshots } from "./repository.ts";
 import { sendClusterState } from "./send-state.ts";
 
@@ -94,7 +95,8 @@ export class StepPoller implements Job {
       await sendClusterState({ ...this.#port, signal }, client, { jobId: job.id, key: this.#getTarget().key });
       this.#stateSentTo = client;
     }
-    const poll: JobPoll = { id: job.id, repository: this.#getAccess(), waitMs: pollWaitMs };
+    const removedHosts = listRemovedHosts(this.#port.view(), this.#run);
+    const poll: JobPoll = { id: job.id, repository: this.#getAccess(), waitMs: pollWaitMs, removedHosts };
     const report = await backupJobQuery.send(client, poll, signal);
     return this.#shouldStoreProgress(report) ? { kind: "reportBackupJob", id, jobId: job.id, report } : undefined;
   }
@@ -103,11 +105,10 @@ export class StepPoller implements Job {
    * Whether to store the job's progress. The progress of a scheduled run is not stored, because no client is waiting
    * for it and each update costs a Raft entry.
    */
-  #shouldStoreProgress({ state, message }: JobReport): boolean {
+  #shouldStoreProgress({ state, message, isLocked = false }: JobReport): boolean {
     const { id, isScheduled } = this.#run;
-    return (
-      state !== "running" || isScheduled !== true || message !== this.#port.view().get("backupRun", id)?.waitingFor
-    );
+    const { waitingFor, isLocked: wasLocked = false } = this.#port.view().get("backupRun", id) ?? {};
+    return state !== "running" || isScheduled !== true || message !== waitingFor || isLocked !== wasLocked;
   }
 
   #toFailure(error: string): BackupCommand {

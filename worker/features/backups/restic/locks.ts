@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import type { Instant } from "../../../../base/clock.ts";
+import { staleLockAgeMs } from "../../../../model/backup/job.ts";
 import { ResticError } from "./output.ts";
 import type { Restic } from "./restic.ts";
 
@@ -10,17 +11,29 @@ interface Lock {
   readonly pid: number;
 }
 
-/** The age at which restic considers a lock stale. A running restic process refreshes its lock every five minutes. */
-const staleLockAgeMs = 30 * 60_000;
+/** A node can be removed while it is only disconnected, so its lock must also have missed two refreshes. */
+const removedHostLockAgeMs = 10 * 60_000;
+
+export interface LockContext {
+  readonly now: Instant;
+  /** See `JobPoll`. */
+  readonly removedHosts: readonly string[];
+  readonly signal: AbortSignal;
+}
 
 /**
  * Removes the repository's locks if all of them are stale. Otherwise, describes the valid lock that expires last. A
- * recent lock from another host is always treated as valid. That host may still be running, even if it is unreachable
+ * recent lock from another host is treated as valid. That host may still be running, even if it is unreachable
  * from the cluster, and a prune would then delete data that its backup refers to.
  */
-export async function removeStaleLocks(restic: Restic, now: Instant, signal: AbortSignal): Promise<string | undefined> {
+export async function removeStaleLocks(
+  restic: Restic,
+  { now, removedHosts, signal }: LockContext,
+): Promise<string | undefined> {
+  const getExpiry = (lock: Lock): Instant =>
+    Date.parse(lock.time) + (removedHosts.includes(lock.hostname) ? removedHostLockAgeMs : staleLockAgeMs);
   const ids = (await restic.run({ args: ["list", "locks", "--no-lock"], signal })).match(/^[0-9a-f]{64}$/gm) ?? [];
-  let isPidReused = false;
+  let needsForce = false;
   const validLocks: Lock[] = [];
   for (const id of ids) {
     const lock = await readLock(restic, id, signal);
@@ -29,23 +42,23 @@ export async function removeStaleLocks(restic: Restic, now: Instant, signal: Abo
     const commandLine = isLocal
       ? await readFile(`/proc/${lock.pid}/cmdline`, "utf8").catch(() => undefined)
       : undefined;
-    if (!isLocal || /^[^\0]*restic[^\0/]*\0/.test(commandLine ?? "")) validLocks.push(lock);
-    isPidReused ||= commandLine !== undefined;
+    if (isLocal ? /^[^\0]*restic[^\0/]*\0/.test(commandLine ?? "") : now <= getExpiry(lock)) validLocks.push(lock);
+    needsForce ||= !isLocal || commandLine !== undefined;
   }
-  const [newest] = validLocks.sort((left, right) => Date.parse(right.time) - Date.parse(left.time));
-  if (newest !== undefined) return describeLock(newest);
-  // Use --remove-all if a lock's PID now belongs to an unrelated process, which can happen after a reboot. Plain
-  // `restic unlock` would send SIGHUP to that process and keep the lock.
-  if (ids.length > 0) await restic.run({ args: ["unlock", ...(isPidReused ? ["--remove-all"] : [])], signal });
+  const [newest] = validLocks.sort((left, right) => getExpiry(right) - getExpiry(left));
+  if (newest !== undefined) return describeLock(newest, getExpiry(newest));
+  // Plain `restic unlock` keeps a recent lock of another host. It also keeps a lock whose PID now belongs to an unrelated
+  // process, which can happen after a reboot, and sends SIGHUP to that process.
+  if (ids.length > 0) await restic.run({ args: ["unlock", ...(needsForce ? ["--remove-all"] : [])], signal });
   return undefined;
 }
 
-function describeLock({ pid, hostname: host, time }: Lock): string {
+function describeLock({ pid, hostname: host, time }: Lock, expiresAt: Instant): string {
   const format = (at: Instant): string => new Date(at).toISOString().replace(/\.\d+/, "");
   const lockedAt = Date.parse(time);
   return (
     `process ${pid} on ${host} has held the repository lock since ${format(lockedAt)}; if that process or host has failed, ` +
-    `Skein removes the lock automatically at ${format(lockedAt + staleLockAgeMs)}; to continue sooner, make sure that ` +
+    `Skein removes the lock automatically at ${format(expiresAt)}; to continue sooner, make sure that ` +
     `the process has ended or ${host} is powered off, and run "restic unlock --remove-all" (see "skein backup password --help")`
   );
 }

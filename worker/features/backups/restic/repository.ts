@@ -55,7 +55,9 @@ export interface RepositoryOptions {
    * Called when a command starts or stops waiting for a repository lock. The argument is the reason for waiting, or
    * undefined when the wait is over.
    */
-  onWait(reason: string | undefined): void;
+  onLockWait(reason: string | undefined): void;
+  /** See `JobPoll`. The result can change during a wait. */
+  getRemovedHosts(): readonly string[];
 }
 
 /** restic exits with this code if it stored a snapshot but could not read some of the files. */
@@ -255,24 +257,30 @@ export class Repository {
     });
   }
 
+  /** Returns the description of a valid lock, if there is one. Nothing is removed in that case. */
+  removeStaleLocks(): Promise<string | undefined> {
+    const { restic, clock, signal, getRemovedHosts } = this.#options;
+    return removeStaleLocks(restic, { now: clock.now(), removedHosts: getRemovedHosts(), signal });
+  }
+
   /** Runs `work`, and retries for as long as it fails because the repository is locked. */
   async retryWhileLocked<Result>(work: () => Promise<Result>): Promise<Result> {
-    const { restic, clock, signal, onWait } = this.#options;
+    const { signal, onLockWait } = this.#options;
     for (let attempt = 0; ; attempt += 1) {
       try {
         return await work();
       } catch (error) {
         if (!isLocked(error)) throw error;
       }
-      let lockHolder = await removeStaleLocks(restic, clock.now(), signal);
+      let lockHolder = await this.removeStaleLocks();
       if (lockHolder === undefined && attempt === 0) continue;
       // Keep the reason until the lock is gone, because the leader adds it to errors about this run.
       do {
-        onWait(lockHolder ?? "the repository is locked");
+        onLockWait(lockHolder ?? "the repository is locked");
         await wait(lockRetryMs, signal);
-        lockHolder = await removeStaleLocks(restic, clock.now(), signal);
+        lockHolder = await this.removeStaleLocks();
       } while (lockHolder !== undefined);
-      onWait(undefined);
+      onLockWait(undefined);
     }
   }
 

@@ -1,0 +1,54 @@
+import type { NodeId } from "../../../../base/id.ts";
+import { staleLockAgeMs } from "../../../../model/backup/job.ts";
+import type { BackupRun } from "../../../../model/backup/run.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { backupUnlockQuery } from "../../../../model/parse/node-queries.ts";
+import type { Job, LeaderPort } from "../../../io/controller/controller.ts";
+import { getRepositoryAccess } from "./repository.ts";
+
+/*
+ * A node that fails during a run leaves a restic lock behind. The node that waits for the lock cannot check whether
+ * its process is still running, so the leader supplies the evidence.
+ */
+
+const unlockIntervalMs = 30_000;
+
+/** Returns the host names of the removed nodes that may have left a lock in the run's repository. */
+export function listRemovedHosts(view: View, run: BackupRun): readonly string[] {
+  return [...findFailedNodes(view, run)].flatMap(([id, hostname]) => (view.node(id) === undefined ? hostname : []));
+}
+
+/** Makes each node that has returned remove its own lock, if the run is waiting for a lock. */
+export function planUnlocks(port: Pick<LeaderPort, "queryClientOf">, view: View, run: BackupRun): readonly Job[] {
+  const target = view.backupTarget(run.target);
+  if (run.isLocked !== true || target === undefined) return [];
+  return [...findFailedNodes(view, run).keys()]
+    .filter((id) => id !== run.nodeId && view.node(id)?.status.state === "ready")
+    .map((id) => ({
+      key: `unlock ${run.id} ${id}`,
+      repeatMs: unlockIntervalMs,
+      getRetryMs: () => unlockIntervalMs,
+      failure: "failed to check the repository lock of an earlier backup run; retrying",
+      logFields: { run: run.id, node: id },
+      run: async (signal) => {
+        const client = port.queryClientOf(id);
+        if (backupUnlockQuery.isSupportedBy(client))
+          await backupUnlockQuery.send(client, getRepositoryAccess(target, run.repository), signal);
+      },
+    }));
+}
+
+/**
+ * Returns the host names, by node ID, of the nodes on which a run with this repository has recently failed. These
+ * nodes have already received the repository's password. The host name in a lock would not prove that.
+ */
+function findFailedNodes(view: View, { target, repository, meta }: BackupRun): ReadonlyMap<NodeId, string> {
+  const nodes = new Map<NodeId, string>();
+  for (const other of view.backupRuns()) {
+    const { state, nodeId, hostname, endedAt = 0 } = other;
+    if (state !== "failed" || other.target !== target || other.repository !== repository) continue;
+    if (nodeId !== undefined && hostname !== undefined && endedAt > meta.createdAt - staleLockAgeMs)
+      nodes.set(nodeId, hostname);
+  }
+  return nodes;
+}
