@@ -127,10 +127,16 @@ function getNextRow(standby: Standby, event: StandbyEvent, now: Instant): Standb
   }
 }
 
-function withEmptiedVolumes(standby: Standby, { names, wipedNames = [] }: EmptiedEvent): Standby {
+function withEmptiedVolumes(standby: Standby, { names, wipedNames = [], shrunkNames = [] }: EmptiedEvent): Standby {
   const wipedVolumes = [...(standby.wipedVolumes ?? []), ...wipedNames];
   const emptiedVolumes = [...new Set([...(standby.emptiedVolumes ?? []), ...names])];
-  return { ...standby, emptiedVolumes, ...(wipedVolumes.length > 0 && { wipedVolumes }) };
+  const shrunkVolumes = [...(standby.shrunkVolumes ?? []), ...shrunkNames];
+  return {
+    ...standby,
+    emptiedVolumes,
+    ...(wipedVolumes.length > 0 && { wipedVolumes }),
+    ...(shrunkVolumes.length > 0 && { shrunkVolumes }),
+  };
 }
 
 function withReport(standby: Standby, event: StandbyEvent & { kind: "report" }): Standby {

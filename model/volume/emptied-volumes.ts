@@ -48,11 +48,17 @@ export function listProtectedVolumes(
     .map(({ name }) => name);
 }
 
-/** See `emptiedVolumes` and `wipedVolumes` in `Standby`. */
+/** See `emptiedVolumes`, `wipedVolumes` and `shrunkVolumes` in `Standby`. */
 export interface EmptiedEvent {
   readonly kind: "emptied";
   readonly names: readonly string[];
   readonly wipedNames?: readonly string[];
+  readonly shrunkNames?: readonly string[];
+}
+
+interface Loss {
+  readonly name: string;
+  readonly loss: "emptied" | "wiped" | "shrunk";
 }
 
 interface InspectedSource {
@@ -66,25 +72,39 @@ interface InspectedSource {
 /** Returns the event that keeps the standby's copy, if its source has lost a volume's files since the capture. */
 export function detectLostFiles(standby: Standby, source: InspectedSource, now: Instant): EmptiedEvent | undefined {
   const { mounts, isDatabasePath } = source;
-  const lost = listProtectedVolumes(standby, mounts, now).flatMap((name) => {
+  const mayKeepShrunk = standby.shrunkAt === undefined || now - standby.shrunkAt >= lastCopyRetentionMs;
+  const lost = listProtectedVolumes(standby, mounts, now).flatMap((name): readonly Loss[] => {
     const volume = source.volumes[source.names.indexOf(name)];
     if (volume === undefined || standby.emptiedVolumes?.includes(name)) return [];
     const isDatabase = mounts.some((mount) => mount.name === name && isDatabasePath(mount.path));
-    const isNew = hasStartedOver(standby, name, volume, isDatabase);
-    return isNew || volume.isEmpty === true ? [{ name, isWiped: isNew || isDatabase }] : [];
+    const change = compareFiles(standby, name, volume, isDatabase);
+    if (change === "recreated") return [{ name, loss: "wiped" }];
+    if (volume.isEmpty === true) return [{ name, loss: isDatabase ? "wiped" : "emptied" }];
+    return change === "shrunk" && mayKeepShrunk ? [{ name, loss: "shrunk" }] : [];
   });
   if (lost.length === 0) return undefined;
-  const wipedNames = lost.filter(({ isWiped }) => isWiped).map(({ name }) => name);
-  return { kind: "emptied", names: lost.map(({ name }) => name), wipedNames };
+  const listNames = (kind: Loss["loss"]): readonly string[] =>
+    lost.flatMap(({ name, loss }) => (loss === kind ? name : []));
+  const names = lost.map(({ name }) => name);
+  return { kind: "emptied", names, wipedNames: listNames("wiped"), shrunkNames: listNames("shrunk") };
 }
 
 /** The task can fill a wiped volume again before any refresh has found the volume empty. */
-function hasStartedOver(standby: Standby, name: string, volume: InspectedVolume, isDatabase: boolean): boolean {
+function compareFiles(
+  standby: Standby,
+  name: string,
+  volume: InspectedVolume,
+  isDatabase: boolean,
+): "recreated" | "shrunk" | "same" {
   const index = standby.volumes.indexOf(name);
   const [directoryId, randomId] = [standby.directoryIds?.[index], standby.randomIds?.[index]];
   const ids = { ...(directoryId && { directoryId }), ...(randomId && { randomId }) };
   // A move back to the source also creates the volume again, but with its files.
-  if (isOtherVolume(ids, volume)) return !(movedByLabel in volume.labels);
-  // A known database creates no large entry again in normal use, and may share its volume with dumps or an old version.
-  return getRecreatedShare(standby.largeEntries?.[index] ?? [], volume.entries ?? []) >= (isDatabase ? 0.05 : 0.25);
+  if (isOtherVolume(ids, volume)) return movedByLabel in volume.labels ? "same" : "recreated";
+  // A known database creates no large directory again in normal use, and may share its volume with dumps or an old version.
+  const hasShrunkTo = (ratio: number): boolean =>
+    getRecreatedShare(standby.largeEntries?.[index] ?? [], volume.entries ?? [], ratio) >= (isDatabase ? 0.05 : 0.25);
+  if (hasShrunkTo(0.1)) return "recreated";
+  // A file such as a Redis dump halves in normal use, but so does a small SQLite database that starts over.
+  return hasShrunkTo(0.5) ? "shrunk" : "same";
 }

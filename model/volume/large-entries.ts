@@ -25,8 +25,15 @@ export function selectLargeEntries(entries: readonly LargeEntry[] = []): readonl
   return entries.toSorted((left, right) => right.bytes - left.bytes).slice(0, maxLargeEntries);
 }
 
-/** Returns the share of the volume's earlier bytes that were in entries that have been created again. */
-export function getRecreatedShare(before: readonly LargeEntry[], after: readonly LargeEntry[]): number {
+/**
+ * Returns the share of the volume's earlier bytes that were in entries that have been created again. A file counts only
+ * if its new size is less than `maxSizeRatio` of its earlier size.
+ */
+export function getRecreatedShare(
+  before: readonly LargeEntry[],
+  after: readonly LargeEntry[],
+  maxSizeRatio: number,
+): number {
   const current = new Map(after.map((entry) => [entry.path, entry]));
   const volume = before.find(({ path }) => path === "");
   // A copy to another disk makes every entry new, including the volume itself.
@@ -35,7 +42,7 @@ export function getRecreatedShare(before: readonly LargeEntry[], after: readonly
     const entry = current.get(path);
     if (entry === undefined || entry.createdAt === createdAt || transientPath.test(path)) return false;
     // Many applications save a file by replacing it.
-    return isFile !== true || entry.bytes < bytes / 2;
+    return isFile !== true || entry.bytes < bytes * maxSizeRatio;
   });
   const outermost = recreated.filter(({ path }) => !recreated.some((other) => path.startsWith(`${other.path}/`)));
   return outermost.reduce((sum, { bytes }) => sum + bytes, 0) / volume.bytes;

@@ -44,6 +44,10 @@ export interface Standby {
   readonly emptiedVolumes?: readonly string[];
   /** The `emptiedVolumes` that no application empties in normal use: recreated volumes, and a database's files. */
   readonly wipedVolumes?: readonly string[];
+  /** The `emptiedVolumes` in which a large file has only become much smaller. This is too common for an alert. */
+  readonly shrunkVolumes?: readonly string[];
+  /** When a copy was last kept because of `shrunkVolumes`. Unlike `emptyAt`, this does not hide a wipe. */
+  readonly shrunkAt?: Instant;
   /** For each volume that has lost all of its files before, the last time that a refresh found it empty. */
   readonly emptyAt?: Readonly<Record<string, Instant>>;
   /** The start of the last refresh, whether or not it succeeded. */

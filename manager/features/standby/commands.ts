@@ -151,9 +151,17 @@ function noteStandby(
     // The successor stays on the same node, where it can start from the kept copy's spare generation.
     const { serviceId, stack, slot, volumes, from, to } = standby;
     const replica = { serviceId, ...(stack !== undefined && { stack }), slot, volumes, from, ...(to && { to }) };
+    const { names, shrunkNames = [] } = event;
+    const emptyNames = names.filter((name) => !shrunkNames.includes(name));
+    const shrunkAt = shrunkNames.length > 0 ? context.now : standby.shrunkAt;
     createStandby(
       draft,
-      { ...replica, ...markEmpty(standby, event.names, context.now), wantedSince: context.now },
+      {
+        ...replica,
+        ...markEmpty(standby, emptyNames, context.now),
+        ...(shrunkAt !== undefined && { shrunkAt }),
+        wantedSince: context.now,
+      },
       context,
     );
   }

@@ -72,10 +72,10 @@ const spoolPath = /spool|queue|cache|te?mp\b/i;
 
 /** Returns the volumes of a kept copy whose files may have been deleted by mistake, and have not been restored. */
 export function listLostVolumes(view: View, service: Service, standby: Standby): readonly string[] {
-  const { emptiedVolumes, restoredAt, slot, from } = standby;
+  const { emptiedVolumes, shrunkVolumes = [], restoredAt, slot, from } = standby;
   if (emptiedVolumes === undefined || restoredAt !== undefined) return [];
   return listVolumes(view, { service: getServingService(service), slot }, from)
-    .filter(({ name, path }) => emptiedVolumes.includes(name) && !spoolPath.test(path))
+    .filter(({ name, path }) => emptiedVolumes.includes(name) && !shrunkVolumes.includes(name) && !spoolPath.test(path))
     .map(({ name }) => name);
 }
 

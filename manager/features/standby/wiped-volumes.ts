@@ -69,7 +69,7 @@ export function findWipedVolumeProblems(view: View, service: Service): readonly 
         id: `emptied/${id}/${standby.id}`,
         level: "warning",
         about: { kind: "service", id, name: spec.Name },
-        title: `Volume ${names.join(", ")} of ${spec.Name} has lost all of its files`,
+        title: `Volume ${names.join(", ")} of ${spec.Name} has lost all or most of its data`,
         cause: `${hostname} keeps the previous standby copy until ${new Date(retiredAt + lastCopyRetentionMs).toISOString()}: if the files are not needed, run "skein volume rm ${getStorageName(standby.id)} --node ${hostname}"`,
         since: retiredAt,
         command: formatSwitch(service, standby),

@@ -212,4 +212,20 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
     await write("lite", "reinitialized");
     expect(listRows("lite")).toContainEqual(expect.objectContaining({ wipedVolumes: ["lite_data"] }));
   });
+
+  test("keeps one copy without an alert when a dump halves, and still detects a wipe afterwards", async () => {
+    await world.createService("redis", { "skein.standby": "1h" });
+    const save = async (bytes: number): Promise<void> => {
+      const path = world.path("w1", "redis_data", "dump.rdb");
+      writeFileSync(`${path}.new`, Buffer.alloc(bytes));
+      renameSync(`${path}.new`, path);
+      await write("redis", `${bytes} bytes`);
+    };
+    for (const bytes of [1_000_000, 400_000, 1_000_000, 300_000]) await save(bytes);
+    expect(listRows("redis").filter(({ emptiedVolumes }) => emptiedVolumes !== undefined)).toHaveLength(1);
+    expect(listAlerts("redis")).toEqual([]);
+    await save(88);
+    expect(listRows("redis")).toContainEqual(expect.objectContaining({ wipedVolumes: ["redis_data"] }));
+    expect(listAlerts("redis")).toHaveLength(1);
+  });
 });

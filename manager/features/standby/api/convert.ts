@@ -107,10 +107,10 @@ function listKeptCopies(view: View, service: Service, source: Source): NonNullab
     .filter(
       (standby) => (isKeptForUser(standby) && !isOffered(standby)) || (standby.from !== source.from && isLost(standby)),
     )
-    .map(({ id, to, capturedAt, emptiedVolumes }) => ({
+    .map(({ id, to, capturedAt, emptiedVolumes, shrunkVolumes }) => ({
       Hostname: getNodeName(view, to),
       Volume: getStorageName(id),
       CapturedAt: formatRfc3339(capturedAt),
-      ...(emptiedVolumes && { EmptiedVolumes: emptiedVolumes }),
+      ...(emptiedVolumes && emptiedVolumes.length !== shrunkVolumes?.length && { EmptiedVolumes: emptiedVolumes }),
     }));
 }
