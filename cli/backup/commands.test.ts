@@ -93,7 +93,7 @@ test("`backup run` waits for every replica, and exits with code 1 if any run fai
 test("`service recover` shows the backup's age, and then restores the displayed backup on the displayed node", async () => {
   respond({ recover: { Runs: ["r1"], Plan, Warnings: ["the image differs"] } });
   const dryRun = await run("service recover db --from-backup --dry-run");
-  expect(dryRun.stdout).toMatch(/its data is 3 hours old.*The data on w1 will be abandoned/s);
+  expect(dryRun.stdout).toMatch(/its data is 3 hours old.*The data on w1 is kept as an old copy/s);
   const { stdout, stderr } = await run("service recover db --from-backup --detach");
   expect(stdout).toBe("r1\n");
   expect(stderr.match(/the image differs|3 hours old/g)).toHaveLength(2);

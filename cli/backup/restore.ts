@@ -132,9 +132,7 @@ function formatPlan({
       : []),
     ...(Abandons.length === 0
       ? []
-      : [
-          `The data on ${Abandons.join(", ")} will be abandoned, and will not be used even if it becomes available again.`,
-        ]),
+      : [`The data on ${Abandons.join(", ")} is kept as an old copy, which no task uses, even if the node returns.`]),
   ];
   return `${lines.join("\n")}\n`;
 }

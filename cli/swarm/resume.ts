@@ -4,6 +4,11 @@ import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
 import { command } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 
+const confirmation = [
+  "The restore is confirmed. Scheduled jobs, backups, DNS updates and certificate orders have resumed.",
+  "If a previous manager returns, it stops its tasks and joins this cluster.",
+];
+
 export const resume = command({
   usage: "swarm resume [OPTIONS]",
   summary: "Confirm a restore, and resume scheduled jobs, backups and certificate orders",
@@ -33,7 +38,8 @@ export const resume = command({
       });
     }
     const { Warnings } = await api.post<{ readonly Warnings: readonly string[] }>("/skein/v1/resume");
-    terminal.printLine(Warnings.length === 0 ? "Scheduled jobs resumed." : `Nothing to do: ${Warnings.join("; ")}.`);
+    for (const line of Warnings.length === 0 ? confirmation : [`Nothing to do: ${Warnings.join("; ")}.`])
+      terminal.printLine(line);
     return 0;
   },
 });

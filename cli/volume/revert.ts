@@ -24,7 +24,7 @@ export const revert = command({
     if (values["dry-run"] === true) return printDryRun(context, effects);
     await confirmDataLoss(context, { yes: values.yes, summary: formatEffects(effects).join("\n") });
     await context.api.post(`${getVolumePath(name)}/revert`, { query });
-    for (const effect of effects) context.terminal.printLine(escapeLine(`Done: ${effect}.`));
+    for (const effect of effects) context.terminal.printLine(escapeLine(`${effect.replace(/^move /, "Moved ")}.`));
     return 0;
   },
 });

@@ -169,7 +169,9 @@ test("keeps scheduled jobs suspended after a restore until `swarm resume` is run
   expect((await restarted.request("POST", "/configs/create", { Name: "c", Data: "eA==" })).status).toBe(201);
   expect(runsAt(restarted)?.due).toBe(due);
   expect((await restarted.request("GET", "/info")).body.Swarm.Warnings.join()).toContain("skein swarm resume");
-  expect((await run(restarted, "swarm", "resume")).stdout).toBe("Scheduled jobs resumed.\n");
+  expect((await run(restarted, "swarm", "resume")).stdout).toMatch(
+    /^The restore is confirmed.*backups.*\nIf a previous manager returns/,
+  );
   await until("the schedule to continue", async () => (runsAt(restarted)?.due ?? 0) > due);
   expect((await run(restarted, "swarm", "resume")).stdout).toContain("Nothing to do");
 });

@@ -133,7 +133,7 @@ test("reverts all volumes of a restore, also after an interruption, and keeps th
   expect(read("db_data")).toEqual(["db_data"]);
   vi.spyOn(world.node("w2").engine, "removeVolume").mockRejectedValueOnce(new Error("crash"));
   expect(await cli(command)).toMatchObject(failure("repeat the command"));
-  expect(await cli(command)).toMatchObject({ exitCode: 0 });
+  expect(await cli(command)).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Moved the files of /) });
   expect(read("db_data", "wal", "db_data.before-2r")).toEqual(["db_data.before-2", "wal.before-2", "db_data"]);
   expect((await cli("audit")).stdout).toContain("volume revert");
 });

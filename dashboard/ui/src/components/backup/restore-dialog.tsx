@@ -187,7 +187,7 @@ function RestoreEffects({
         </>
       )}
       {Abandons.length > 0 && (
-        <li>The data on {Abandons.join(", ")} is abandoned, and is not used again if the node returns.</li>
+        <li>The data on {Abandons.join(", ")} is kept as an old copy, which no task uses, even if the node returns.</li>
       )}
     </ul>
   );
