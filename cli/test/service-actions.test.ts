@@ -19,11 +19,15 @@ test("`service stop`, `service start` and `service restart` wait for all tasks",
     stdout: "web\nweb: 2/2 running\nService converged\n",
   });
   expect(await run("service", "restart", "-q", "web")).toMatchObject({ exitCode: 0, stdout: "web\n" });
-  expect(await run("service", "stop", "--timeout", "2s", "web")).toMatchObject({ exitCode: 1 });
+  expect(await run("service", "stop", "--timeout", "2s", "web")).toMatchObject({
+    exitCode: 1,
+    stdout: "web\nweb: stopping, 2 tasks left\n",
+    stderr: expect.stringContaining("\nweb: stopping, 2 tasks left\n"),
+  });
   stub.state.tasks = () => [];
   expect(await run("service", "stop", "web")).toMatchObject({
     exitCode: 0,
-    stdout: "web\nweb: 0/0 running\nService converged\n",
+    stdout: "web\nweb: stopped\nService converged\n",
   });
   const calls = stub.writes().map(({ call }) => call.replace(/a{9,}/, ""));
   expect(calls.slice(1)).toEqual(

@@ -20,6 +20,8 @@ export interface SessionOptions {
   readonly isInteractive?: boolean;
   /** Simulates Ctrl-C as soon as the standard output contains this string. */
   readonly interruptAt?: string;
+  /** Receives each write to the standard output, so that a test can change the cluster between two polls. */
+  readonly onPrint?: (text: string) => void;
 }
 
 /** Runs one command line in this process against `host`, as `main.ts` would. */
@@ -37,6 +39,7 @@ export async function skein(args: readonly string[], options: SessionOptions): P
       exact: {
         print: (text) => {
           stdout += text;
+          options.onPrint?.(text);
           if (options.interruptAt !== undefined && stdout.includes(options.interruptAt)) interruption.abort();
         },
         warn: (text) => {

@@ -42,8 +42,11 @@ export interface Convergence {
   /** The number of tasks that are running or, for a job, complete. */
   readonly running: number;
   readonly desired: number;
-  /** `updated` during a rolling update, whose counts omit the tasks that it has not replaced yet. */
-  readonly targetState: "running" | "updated" | "complete";
+  /**
+   * `updated` during a rolling update, whose counts omit the tasks that it has not replaced yet. For `stopped`, `running`
+   * counts the tasks that are left. For `scheduled`, no command waits for the counts.
+   */
+  readonly targetState: "running" | "updated" | "complete" | "stopped" | "scheduled";
   readonly slots: readonly ReplicaStatus[];
   readonly status: ConvergenceStatus;
   /** The status message of the rolling update in progress, or the replica to which the counts are limited. */
@@ -137,24 +140,30 @@ export function computeConvergence(input: {
   const rollout = target.restoredSlot === undefined ? input.service.RolloutStatus : undefined;
   // No slot shows this reason, because every task runs.
   const primaryNote = rollout?.Message?.startsWith("no task passes") === true ? rollout.Message : "";
+  const runNote = isScheduled(service) && tasks.some(isActive) ? "a run is in progress" : "";
   const isOneOfSeveral = Boolean(target.restoredSlot) && (service.Spec.Mode?.Replicated?.Replicas ?? 0) > 1;
   return {
     name: service.Spec.Name,
     running,
     desired,
-    targetState: isJob(service) ? "complete" : isReplacingTasks(service) ? "updated" : "running",
+    targetState: getTargetState(service),
     // The replicas still run the previous spec, so their earlier crashes would be mistaken for failures of the update.
     slots: phase === undefined ? slots : slots.map((slot) => (slot.isRunning ? { ...slot, error: "" } : slot)),
     status:
       evaluateUpdate(service, target) ??
       (rollout === undefined ? evaluateSlots(service, slots, running >= desired) : toStatus(rollout)),
     ...(rollout && { rollout }),
-    note: isOneOfSeveral ? `replica ${target.restoredSlot} only` : getUpdateMessage(service) || primaryNote,
+    note: isOneOfSeveral ? `replica ${target.restoredSlot} only` : getUpdateMessage(service) || primaryNote || runNote,
     monitorMs: isJob(service) ? 0 : monitorNanos / 1e6,
     ...((phase === "release_running" || phase === "canary_observing") && { hasOwnTimeout: true }),
     ...(phase !== undefined && { isHeld: true }),
     ...(phase?.startsWith("canary_") !== true && getReleaseTask(service)),
   };
+}
+
+function getTargetState(service: Service): Convergence["targetState"] {
+  if (isJob(service)) return isScheduled(service) ? "scheduled" : "complete";
+  return isReplacingTasks(service) ? "updated" : "running";
 }
 
 function isReplacingTasks({ UpdateStatus: status }: Service): boolean {
@@ -214,7 +223,7 @@ function computeStopProgress(service: Service, tasks: readonly Task[], nodes: re
     name: service.Spec.Name,
     running,
     desired: 0,
-    targetState: "running",
+    targetState: "stopped",
     slots,
     status,
     note: "",

@@ -59,14 +59,18 @@ export function formatProgressChanges(
 /** Explains why a service has not converged, for the timeout error. */
 export function describeUnconvergedService(view: Convergence): string {
   const pendingSlots = view.slots.filter((slot) => !slot.isRunning).map((slot) => `  ${formatSlotLine(slot)}`);
-  return [escapeLine(`${view.name}: ${view.running} of ${view.desired} ${view.targetState}`), ...pendingSlots].join(
-    "\n",
-  );
+  return [escapeLine(`${view.name}: ${formatCounts(view, " of ")}`), ...pendingSlots].join("\n");
 }
 
 export function formatServiceLine(view: Convergence): string {
   const note = view.note === "" ? "" : ` (${view.note})`;
-  return escapeLine(`${view.name}: ${view.running}/${view.desired} ${view.targetState}${note}`);
+  return escapeLine(`${view.name}: ${formatCounts(view, "/")}${note}`);
+}
+
+function formatCounts({ running, desired, targetState }: Convergence, separator: string): string {
+  if (targetState === "stopped" && running > 0) return `stopping, ${running} ${running === 1 ? "task" : "tasks"} left`;
+  if (targetState === "stopped" || targetState === "scheduled") return targetState;
+  return `${running}${separator}${desired} ${targetState}`;
 }
 
 function formatSlotLine(slot: ReplicaStatus): string {

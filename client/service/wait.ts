@@ -253,7 +253,12 @@ export function printTaskWarnings({ terminal }: ClientContext, views: readonly C
 function reportConverged({ terminal }: ClientContext, views: readonly Convergence[], isQuiet: boolean): number {
   const held = views.filter(({ status }) => status.kind === "held").map(({ name }) => name);
   for (const name of held) terminal.print(describePromotion([name], `skein service rollback ${name}`));
-  if (!isQuiet && held.length === 0)
+  if (isQuiet || held.length > 0) return 0;
+  // No command waits for a run of a scheduled job, so "converged" would suggest a success that was not checked.
+  const jobs = views.filter(({ targetState }) => targetState === "scheduled");
+  for (const { name } of jobs)
+    terminal.printLine(`Job ${name} is scheduled. For the results of its runs, run: skein service runs ${name}`);
+  if (jobs.length < views.length)
     terminal.print(views.length === 1 ? "Service converged\n" : `All ${views.length} services converged\n`);
   return 0;
 }
