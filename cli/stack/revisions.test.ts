@@ -214,15 +214,12 @@ describe("service promote", () => {
     expect(await run("service promote shop_web")).toMatchObject({ exitCode: 0, stderr });
   });
 
-  test("is refused if the revision has failed during the pause, until the stack is deployed again", async () => {
+  test("updates only its service, with a warning, if the revision has failed during the pause", async () => {
     await run("service update -d --env-add HOT=1 shop_worker");
-    const stderr = expect.stringContaining("revision 2 of stack shop has ended without success");
-    expect(await run("service promote shop_web")).toMatchObject({ exitCode: 1, stderr });
+    const stderr = expect.stringMatching(/^warning: revision 2 of stack shop has ended without success.*shop_web.*\n$/);
+    expect(await run("service promote shop_web")).toMatchObject({ exitCode: 0, stderr });
     const running = [...cluster.world.state.tasks()].filter(({ desiredState }) => desiredState === "running");
-    expect(running.map(({ spec }) => spec.ContainerSpec.Image)).not.toContain("web:2");
-    await deployCanary(2);
-    expect((await run("service promote shop_web")).exitCode).toBe(0);
-    expect(["web", "worker"].map(getImage)).toEqual(["web:2", "worker:2"]);
+    expect(running.map(({ spec }) => spec.ContainerSpec.Image).sort()).toEqual(["api:2", "web:2", "worker:1"]);
   });
 
   test("does not count a stopping canary task after an abort", async () => {
@@ -273,6 +270,44 @@ test.each([
   expect(cluster.world.state.serviceByName("shop_db")?.spec.TaskTemplate.ContainerSpec.Mounts).toMatchObject([
     { Source: `shop_${volume}` },
   ]);
+});
+
+test("prints one line for each event of a rolling update, and then the table", async () => {
+  const deployTag = (tag: number, options = {}) => {
+    const web = { image: `web:${tag}`, depends_on: ["db"], deploy: { replicas: 2 } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services: { db: { image: "db:1" }, web } }));
+    return run("stack deploy --resolve-image=never shop", options);
+  };
+  await deployTag(1);
+  cluster.pauseTasks();
+  const onPrint = (text: string): void => {
+    const slot = ["Updating service", "1/2 updated"].findIndex((line) => text.includes(line)) + 1;
+    if (slot === 2) cluster.play("wait 5000");
+    if (slot > 0)
+      for (const report of ["b=ready", "a=shutdown", "b=running"]) cluster.play(`report shop_web.${slot}${report}`);
+    if (text.includes("2/2 updated")) cluster.runTasks();
+  };
+  const { exitCode, stdout, stderr } = await deployTag(2, { onPrint });
+  expect([exitCode, stderr]).toEqual([0, ""]);
+  expect(stdout.replace(/ \(id: \w+\)/, "").split("\n")).toEqual([
+    "Deploying revision 2 of stack shop",
+    "Updating service shop_web",
+    "shop_web: 1/2 updated",
+    "shop_web: 2/2 updated",
+    "SERVICE    TASKS     REVISION   STATUS",
+    "shop_db    1/1       2          running",
+    "shop_web   2/2       2          running",
+    "",
+  ]);
+});
+
+test("reports a scheduled job as scheduled, and a forced run as unfinished", async () => {
+  const hint = "Job report is scheduled. For the results of its runs, run: skein service runs report\n";
+  const flags = "--no-resolve-image --name report --mode replicated-job --label skein.schedule=@yearly";
+  expect((await run(`service create ${flags} app:1`)).stdout).toContain(`\nreport: scheduled\n${hint}`);
+  cluster.pauseTasks();
+  const stdout = `report\nreport: scheduled (a run is in progress)\n${hint}`;
+  expect(await run("service update --force report")).toMatchObject({ exitCode: 0, stdout });
 });
 
 test("does not count the old tasks of an update as missing", async () => {

@@ -24,6 +24,8 @@ export interface UpdateHold {
   readonly hasSucceeded?: true;
   /** The number of canary tasks that have exited during the current update attempt. */
   readonly restarts?: number;
+  /** Set if the stack revision of this attempt has ended without success, which turns off the automatic promotion. */
+  readonly needsPromotion?: true;
   /** Set if the failure action is `rollback`, but the previous spec is no longer valid. */
   readonly isRollbackBlocked?: true;
 }

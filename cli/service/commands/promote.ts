@@ -34,7 +34,7 @@ export const promote = command({
       promoted.set(Spec.Name, held);
       if (held?.revision.FinishedAt !== undefined)
         printWarnings(context.terminal, [
-          `revision ${held.revision.Number} of stack ${held.stack} has ended without success, so the promotion updates only service ${Spec.Name}`,
+          `revision ${held.revision.Number} of stack ${held.stack} has ended without success, so the promotion updates only service ${Spec.Name}. To update the other services, deploy the stack again`,
         ]);
       await context.api.post(`/skein/v1/services/${ID}/promote`, {
         query: values.force === true ? { force: "true" } : {},
@@ -44,12 +44,11 @@ export const promote = command({
     });
     if (exitCode !== 0 || values.detach === true) return exitCode;
     const resumed = findResumedRevision(promoted);
-    if (resumed === undefined) return waitForServices(context, ids, values);
+    // A revision that has ended does not continue, so only the promoted services decide the result.
+    if (resumed === undefined || resumed.revision.FinishedAt !== undefined)
+      return waitForServices(context, ids, values);
     const { stack, revision } = resumed;
-    // A revision that has ended no longer waits for the services. Its report follows in any case, with exit code 1.
-    if (revision.FinishedAt !== undefined) await waitForServices(context, ids, values);
-    else if (values.quiet !== true)
-      context.terminal.printLine(`Continuing revision ${revision.Number} of stack ${stack}`);
+    if (values.quiet !== true) context.terminal.printLine(`Continuing revision ${revision.Number} of stack ${stack}`);
     return followResumedRevision(context, { stack, options: values }, revision.Number);
   },
 });

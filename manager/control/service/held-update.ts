@@ -120,8 +120,8 @@ function continueHold(
 }
 
 /**
- * Returns the update status for retrying a failed release command or canary. Returns undefined if the update has not
- * failed.
+ * Returns the update status for retrying a failed release command or canary, or the canary of a failed stack revision.
+ * Returns undefined if the update has not failed.
  */
 export function getRetryStatus(
   { updateStatus: { hold } }: HeldService,
@@ -129,7 +129,7 @@ export function getRetryStatus(
 ): HeldUpdateStatus | undefined {
   if (!isRetry) return undefined;
   if (hold.phase === "release_failed" || hold.phase === "release_unknown") return startRelease(now);
-  return hold.phase === "canary_failed" ? startCanaries(now) : undefined;
+  return hold.phase === "canary_failed" || hold.needsPromotion === true ? startCanaries(now) : undefined;
 }
 
 /**

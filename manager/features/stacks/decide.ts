@@ -3,6 +3,7 @@ import { getMaximum } from "../../../base/collections.ts";
 import { describeDownNodes } from "../../../base/down-nodes.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { type HeldService, hasUnfinishedRelease, isCanaryPhase, isHeld } from "../../../model/release/hold.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
@@ -32,8 +33,8 @@ export type Decision =
   /** Store the state, and restart the timeout. */
   | { readonly kind: "mark"; readonly state: "deploying" | "paused" }
   | Ending
-  /** Stop the canary tasks of a revision that has ended without success. */
-  | { readonly kind: "failCanaries"; readonly services: readonly HeldService[] }
+  /** Turn off the automatic promotions of a revision that has ended without success. */
+  | { readonly kind: "requirePromotion"; readonly services: readonly HeldService[] }
   /** The stack was removed, so its history is deleted. */
   | { readonly kind: "forget" };
 
@@ -80,8 +81,8 @@ export function decide(stack: Stack, input: DecisionInput & { readonly view: Ind
 }
 
 /**
- * The promotion of these canary tasks, by a user or automatically, would update one service without the rest of its
- * revision. A user's later retry of the update is not affected.
+ * The promotion of these canary tasks would update one service without the rest of its revision, so only a user may
+ * decide on it. A user's later retry of the update is not affected.
  */
 function findAbandonedCanaries(deploy: Deploy, view: View): Decision | undefined {
   const { stack, plan, revision } = deploy;
@@ -95,10 +96,13 @@ function findAbandonedCanaries(deploy: Deploy, view: View): Decision | undefined
     if (service === undefined || !isHeld(service) || (isComplete && revision.failure?.Service === entry.name))
       return [];
     const { hold, startedAt } = service.updateStatus;
-    const isWaiting = isCanaryPhase(hold) && hold.phase !== "canary_failed" && startedAt <= (revision.finishedAt ?? 0);
+    const isAutomatic =
+      getServiceSettings(service.spec).canary?.promoteAfterMs !== undefined && hold.needsPromotion !== true;
+    const isWaiting =
+      isAutomatic && isCanaryPhase(hold) && hold.phase !== "canary_failed" && startedAt <= (revision.finishedAt ?? 0);
     return isWaiting && checkWrittenService(view, entry, service) === undefined ? [service] : [];
   });
-  return services.length === 0 ? undefined : { kind: "failCanaries", services };
+  return services.length === 0 ? undefined : { kind: "requirePromotion", services };
 }
 
 export function decideStep(deploy: Deploy, input: DecisionInput): Decision {

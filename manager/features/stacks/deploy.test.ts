@@ -126,6 +126,22 @@ describe("order", () => {
     });
   });
 
+  test("leaves an automatic promotion to the user after the revision has failed, until the next deploy", async () => {
+    const file = (tag: number) => ({
+      web: `image=web:${tag} skein.canary=1 skein.canary.promote-after=10m`,
+      worker: `image=worker:${tag} after=web`,
+    });
+    const getPhase = () => cluster.getService("web").updateStatus?.hold?.phase;
+    await cluster.deploy(file(1));
+    await cluster.deploy(file(2), { TimeoutMs: 10_000 });
+    await cluster.wait(1);
+    expect([cluster.states[1], getPhase()]).toEqual(["failed", "canary_ready"]);
+    expect(cluster.runningImages).toEqual(["web:1", "web:2", "worker:1"]);
+    await cluster.admin.deploy(file(2));
+    await cluster.wait(1);
+    expect([cluster.states[2], getPhase()]).toEqual(["deploying", "canary_observing"]);
+  });
+
   test("does not pause for a canary while another service is about to fail", async () => {
     const file = (tag: string) => ({
       web: `image=web:${tag.length} skein.canary=1`,

@@ -174,6 +174,10 @@ function reportProgress(
   const subject = count === 1 ? "1 canary task is" : `${count} canary tasks are`;
   const running = `${subject} running${canary.receivesTraffic ? "" : " without traffic"}`;
   if (canary.promoteAfterMs === undefined) return setPhase(service, "canary_ready", `${running}${formatHint(service)}`);
+  if (service.updateStatus.hold.needsPromotion === true) {
+    const reason = "the automatic promotion is off, because the stack's deploy has ended without success";
+    return setPhase(service, "canary_ready", `${running}, but ${reason}${formatHint(service)}`);
+  }
   const nextStepMessage = `the update will continue if no failure occurs for ${formatWaitTime(canary.promoteAfterMs)}`;
   return setPhase(service, "canary_observing", `${running}; ${nextStepMessage}`);
 }

@@ -3,7 +3,7 @@ import { SkeinError } from "../../../../base/error.ts";
 import { limits } from "../../../../base/limit.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { describeIsolatedService } from "../../../../model/node/isolation.ts";
-import { failCanaries, withoutRetryHint, withUpdateStatus } from "../../../../model/release/transitions.ts";
+import { withoutRetryHint, withUpdateStatus } from "../../../../model/release/transitions.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { Context } from "../../../control/context.ts";
 import { evaluateHealth, type Health } from "../../../plan/rollout/health.ts";
@@ -43,11 +43,10 @@ export function* advance(draft: Draft, name: string, context: Context): Pausable
     if (decision.kind === "forget") forgetStack(draft, name);
     if (decision.kind === "forget" || decision.kind === "wait" || revision === undefined) break;
     const deploy = getDeploy(draft, name, revision);
-    if (decision.kind === "failCanaries") {
-      const reason = `revision ${revision.number} of stack ${name} has ended without success, so a promotion would mix versions`;
+    if (decision.kind === "requirePromotion") {
       for (const service of decision.services) {
-        const message = `canary failed: ${reason}. Deploy the stack again, or roll it back`;
-        draft.put("service", withUpdateStatus(service, { ...failCanaries(service, reason), message }));
+        const hold = { ...service.updateStatus.hold, needsPromotion: true } as const;
+        draft.put("service", withUpdateStatus(service, { ...service.updateStatus, hold }));
       }
       break;
     }

@@ -201,7 +201,12 @@ function describeEffect(
     return after.spec === before.spec ? restart("the last run failed") : restart();
   if (isUpdatePaused(before) && !isUpdatePaused(after))
     return restart(`${after.spec.Mode.Replicated?.Replicas === 0 ? "ends" : "resumes"} the paused update`);
-  if (isHeld(before) && isHeld(after) && after.updateStatus.hold.phase !== before.updateStatus.hold.phase)
+  if (
+    isHeld(before) &&
+    isHeld(after) &&
+    (after.updateStatus.hold.phase !== before.updateStatus.hold.phase ||
+      after.updateStatus.hold.needsPromotion !== before.updateStatus.hold.needsPromotion)
+  )
     return restart(`retries the ${isCanaryPhase(after.updateStatus.hold) ? "canary tasks" : "release command"}`);
   return { Effect: after.spec === before.spec ? "keep" : "change", Details: [] };
 }
