@@ -22,24 +22,41 @@ const fileSystems = (process.env["FILE_SYSTEMS"] ?? "xfs,ext4").split(",") as re
 const allSizes = ["300k", "0.5GB", "1GB", "5GB", "100k", "failover"];
 const sizes = process.env["SIZES"]?.split(",") ?? allSizes;
 if (!sizes.every((size) => allSizes.includes(size))) throw new Error(`SIZES: select from ${allSizes.join(",")}`);
-const pgbenchScales = { "0.5GB": 33, "1GB": 67, "5GB": 333 };
+const pgbenchScales = { "1GB": 67, "0.5GB": 33, "5GB": 333 };
 /** The first two refreshes each fill a generation. */
 const fillingRefreshes = 2;
-/** Fewer refreshes are measured if they are minutes apart. */
-const measured = { refreshes: 3, withinMs: 90_000 } as const;
+/** After the first measured refresh, the test waits only for refreshes that are expected within this time. */
+const measured = { refreshes: 3, withinMs: 75_000 } as const;
+/** Long enough for a failed refresh to be repeated. */
+const maxErrorMs = 120_000;
 const getFilesScript = (directories: number): string =>
   `cd /data; for d in $(seq ${directories}); do mkdir -p $d; for f in $(seq 1000); do echo $f >$d/$f; done; done
-touch /tmp/ready; trap exit TERM; while [ ! -e /tmp/idle ]; do date >1/1; sleep 0.5; done; sleep 1d & wait`;
+touch /tmp/ready; trap exit INT; while [ ! -e /tmp/idle ]; do date >1/1; sleep 0.5; done; sleep 1d & wait`;
 // The shell must outlive pgbench. PostgreSQL is PID 1, and treats a killed orphan as a crash of its own child.
 const loadScript = "(pgbench -n -R 200 -T 3600; true) >/dev/null 2>&1 &";
 const postgresCommand = ["start-postgres", "-c", "max_wal_size=64MB"];
 let disks: readonly VolumeDisk[] = [];
 
 function untilStandby(service: string, isReached: (status: StandbyStatus) => boolean): Promise<StandbyStatus> {
+  let last: { readonly error: string | undefined; readonly sinceMs: number } | undefined;
   return until({ what: `the standby of ${service}`, timeoutMs: 900_000, everyMs: 250 }, async () => {
     const all = await tryGetJson(lab.host("m1").skeinSocket, `/skein/v1/standbys?service=${service}`, 5_000);
-    return (all as readonly StandbyStatus[] | undefined)?.find(isReached);
+    const [status] = Array.isArray(all) ? (all as readonly StandbyStatus[]) : [];
+    if (status === undefined || isReached(status)) return status;
+    if (status.Error !== last?.error) {
+      last = { error: status.Error, sinceMs: performance.now() };
+      if (status.Error !== undefined) report(`${service}: ${status.Error}`);
+    }
+    if (last?.error !== undefined && performance.now() - last.sinceMs > maxErrorMs) throw new Error(last.error);
+    return undefined;
   });
+}
+
+/** The next test replaces the disks, and must not find a container whose volume is gone. */
+async function remove(name: string): Promise<void> {
+  await docker("m1", "service", "rm", name);
+  const listContainers = () => engine("w1", "ps", "-aq", "--filter", `label=com.docker.swarm.service.name=${name}`);
+  await eventually(`the removal of ${name}`, async () => (await listContainers()) === "");
 }
 
 async function create(name: string, ...command: readonly string[]): Promise<string> {
@@ -94,7 +111,9 @@ async function measureCost(subject: string, name: string, options: CostOptions):
   await docker("m1", "service", "update", "-d", "--constraint-rm", "node.hostname==w1", ...flags, name);
   const statuses: StandbyStatus[] = [];
   let [first, last, deadline] = [idle, idle, Number.POSITIVE_INFINITY];
-  while (statuses.length < fillingRefreshes + measured.refreshes && performance.now() < deadline) {
+  while (statuses.length < fillingRefreshes + measured.refreshes) {
+    const expectedAt = performance.now() + (statuses.at(-1)?.IntervalSeconds ?? 0) * 1_000;
+    if (statuses.length > fillingRefreshes && expectedAt > deadline) break;
     const previous = statuses.at(-1)?.Copy?.CapturedAt;
     const status = await untilStandby(
       name,
@@ -111,7 +130,8 @@ async function measureCost(subject: string, name: string, options: CostOptions):
       return undefined;
     }
     statuses.push(status);
-    report(`${subject}, refresh ${statuses.length}: pause ${status.PausedMs ?? 0} ms; ${usage}`);
+    const timing = `done after ${Math.round(Date.now() / 1_000 - Number(since))} s, pause ${status.PausedMs ?? 0} ms`;
+    report(`${subject}, refresh ${statuses.length}: ${timing}; ${usage}`);
     if (statuses.length > fillingRefreshes) options.afterMeasuredRefresh?.();
     if (statuses.length !== fillingRefreshes) continue;
     [first, deadline] = [last, performance.now() + measured.withinMs];
@@ -233,7 +253,7 @@ async function installDisks(type: FileSystem, size: string, separateVolume?: str
 if (sizes.includes("300k"))
   test("measures the live refreshes of 300,000 small files on ext4", { timeout: 3_600_000 }, async () => {
     await installDisks("ext4", "16G", "uploads");
-    onTestFinished(async () => void (await docker("m1", "service", "rm", "uploads")));
+    onTestFinished(() => remove("uploads"));
     await createFiles("uploads", 300);
     // The sample has files from the volume, the snapshot and both generations. File 1/2 is next to the busy file.
     const roots = "{uploads/_data,skein-standby-*/_data/uploads,skein-standby-*/_data/[ab]/uploads}";
@@ -242,7 +262,7 @@ if (sizes.includes("300k"))
       labels: ["skein.standby=10s", "skein.standby.mode=live"],
       async beforeMeasuring() {
         sample = disks.flatMap(({ mountPoint }) => globSync(`${mountPoint}/${roots}/*1/2`));
-        expect(sample).toHaveLength(4 * 30);
+        expect.soft(sample).toHaveLength(4 * 30);
         await evictFiles(sample);
       },
     });
@@ -257,7 +277,7 @@ for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => siz
   test(`measures the refreshes of a ${size} database on ext4`, { timeout: 3_600_000 }, async () => {
     const [name, subject] = [`pg-${scale}`, `ext4, ${size} database`];
     await installDisks("ext4", "16G", name);
-    onTestFinished(async () => void (await docker("m1", "service", "rm", name)));
+    onTestFinished(() => remove(name));
     // These settings keep the initial rows out of the write-ahead log. Later updates are logged as usual.
     await create(name, ...postgresCommand, "-c", "wal_level=minimal", "-c", "max_wal_senders=0");
     await query("w1", name, "select 1");
@@ -267,15 +287,17 @@ for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => siz
     await until({ what: "the tables", timeoutMs: 1_800_000, everyMs: 1_000 }, isFilled);
     expect(await query("w1", name, "select count(*) from pgbench_branches")).toBe(`${scale}`);
     await execInService("w1", name, "sh", "-c", loadScript);
+    // The refreshes of the largest database may need more than the default `max-pause`. If not, they follow each other too
+    // closely for a comparison of the generations.
+    const isLargest = size === "5GB";
     let changedBytes = 0;
     const cost = await measureCost(subject, name, {
       labels: ["skein.standby=30s"],
       afterMeasuredRefresh() {
-        changedBytes += countChangedBytes((disks as Pair<VolumeDisk>)[1]);
+        if (!isLargest) changedBytes += countChangedBytes((disks as Pair<VolumeDisk>)[1]);
       },
     });
-    // Only the largest database may need more than the default `max-pause`.
-    if (size === "5GB" && cost === undefined) return;
+    if (isLargest) return;
     const { refreshes, writtenMb } = assertPresent(cost, "the cost of a refresh");
     const changedMb = changedBytes / refreshes / 1e6;
     report(`${subject}: ${changedMb.toFixed(1)} MB of changed blocks per refresh`);
