@@ -144,6 +144,20 @@ test("recommends --no-vote for two servers, and makes the second server a non-vo
   expect(fleet.server("c").role).toBeUndefined();
 });
 
+test("adds a second server as a non-voter, and warns if it would get a vote", async () => {
+  const fleet = new FakeFleet("a b");
+  for (const server of fleet.servers) server.facts = { version: "0.4.0" };
+  const packages = sourceOf("new", "0.4.0");
+  await join(fleet, "a", { packages });
+  const cluster = createNodeApi(fleet.createHost({ host: "a" }));
+  const request = { hosts: [fleet.createHost({ host: "b" })], packages, cluster, problems: [] };
+  const plan = (managerCount: number) => planJoin({ ...request, managerCount, subnet: undefined, encrypt: undefined });
+  expect((await plan(0)).notes).toEqual([expect.stringContaining("--no-vote is recommended")]);
+  expect((await plan(1)).notes).toContainEqual(expect.stringContaining("--no-vote"));
+  expect(await join(fleet, "b", { packages, cluster, noVote: true })).toEqual([]);
+  expect(fleet.server("b")).toMatchObject({ role: "manager", labels: { "skein.voter": "false" } });
+});
+
 test("rejects --no-vote with a version that would give the second manager a vote", async () => {
   const fleet = new FakeFleet("a b");
   await expect(join(fleet, "a b", { managerCount: 2, noVote: true })).rejects.toThrow("needs Skein 0.4");

@@ -87,3 +87,12 @@ test("rejects --no-vote with the worker token or for a third manager, and adds n
   expect(await join(JoinTokens.Manager)).toContain("would have 3 managers");
   expect((await first.request("GET", "/nodes")).body).toHaveLength(2);
 });
+
+test("joins without a vote with swarm join --no-vote", async () => {
+  const [first, second] = [await cluster.start("m1"), await cluster.start("m2")];
+  await first.request("POST", "/swarm/init", {});
+  const { Manager: token } = (await first.request("GET", "/swarm")).body.JoinTokens;
+  const flags = ["--no-vote", "--listen-addr", second.address, "--token", token];
+  expect(await run(second, "swarm", "join", ...flags, first.address)).toMatchObject({ exitCode: 0, stderr: "" });
+  await waitForVotes(first, [first], [second]);
+});
