@@ -1,3 +1,4 @@
+import type { VolumeOrigin } from "../volume/emptied-volumes.ts";
 import { createCount, type RefreshCount } from "../volume/refresh-count.ts";
 import type {
   CaptureReport,
@@ -46,7 +47,10 @@ export function parseStageReport(json: unknown): StageReport {
 
 export function parseCaptureReport(json: unknown): CaptureReport {
   const defaults = { pausedMs: 0, error: "" };
-  return readDocument(objectSchema<CaptureReport>({ pausedMs: count, error: text }, { defaults }), json);
+  const volumes = list(
+    objectSchema<Pick<VolumeOrigin, "entries">>({ entries: inspectedVolumeFields.entries }, { defaults: {} }),
+  );
+  return readDocument(objectSchema<CaptureReport>({ pausedMs: count, error: text, volumes }, { defaults }), json);
 }
 
 export function parseCaptureId(json: unknown): string {

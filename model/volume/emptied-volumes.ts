@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import { getRecreatedShare, type LargeEntry, selectLargeEntries } from "./large-entries.ts";
+import { getRecreatedShare, getRemainingShare, type LargeEntry, selectLargeEntries } from "./large-entries.ts";
 import { movedByLabel, type SourceReport } from "./move-protocol.ts";
 import { lastCopyRetentionMs, type Standby } from "./standby.ts";
 import { isOtherVolume, type VolumeIds } from "./volume-ids.ts";
@@ -101,10 +101,14 @@ function compareFiles(
   const ids = { ...(directoryId && { directoryId }), ...(randomId && { randomId }) };
   // A move back to the source also creates the volume again, but with its files.
   if (isOtherVolume(ids, volume)) return movedByLabel in volume.labels ? "same" : "recreated";
-  // A known database creates no large directory again in normal use, and may share its volume with dumps or an old version.
-  const hasShrunkTo = (ratio: number): boolean =>
-    getRecreatedShare(standby.largeEntries?.[index] ?? [], volume.entries ?? [], ratio) >= (isDatabase ? 0.05 : 0.25);
-  if (hasShrunkTo(0.1)) return "recreated";
+  const [before, after] = [standby.largeEntries?.[index] ?? [], volume.entries ?? []];
+  // A known database creates no large directory again in normal use, and may share its volume with dumps or an old
+  // version. It does create files again, for example when a table is truncated.
+  const [minDirectoryShare, minFileShare] = isDatabase ? [0.05, 0.5] : [0.25, 0.25];
+  if (getRecreatedShare(before, after, 0) >= minDirectoryShare) return "recreated";
+  if (getRecreatedShare(before, after, 0.1) >= minFileShare) return "recreated";
+  // A database in a subdirectory leaves the volume nonempty between the deletion and the next start.
+  if (isDatabase && getRemainingShare(before, after) < 0.1) return "recreated";
   // A file such as a Redis dump halves in normal use, but so does a small SQLite database that starts over.
-  return hasShrunkTo(0.5) ? "shrunk" : "same";
+  return getRecreatedShare(before, after, 0.5) >= 0.25 ? "shrunk" : "same";
 }

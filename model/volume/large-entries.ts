@@ -47,3 +47,9 @@ export function getRecreatedShare(
   const outermost = recreated.filter(({ path }) => !recreated.some((other) => path.startsWith(`${other.path}/`)));
   return outermost.reduce((sum, { bytes }) => sum + bytes, 0) / volume.bytes;
 }
+
+/** Returns the volume's size as a share of its earlier size, or 1 if either size is unknown. */
+export function getRemainingShare(before: readonly LargeEntry[], after: readonly LargeEntry[]): number {
+  const [earlier, current] = [before, after].map((entries) => entries.find(({ path }) => path === ""));
+  return earlier === undefined || current === undefined ? 1 : current.bytes / earlier.bytes;
+}

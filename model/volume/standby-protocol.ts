@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { TaskItem } from "../task/assignment.ts";
-import type { InspectedVolume } from "./emptied-volumes.ts";
+import type { InspectedVolume, VolumeOrigin } from "./emptied-volumes.ts";
 import type { ExistingVolumes, TransferRequest } from "./move-protocol.ts";
 import type { RefreshCount } from "./refresh-count.ts";
 
@@ -57,6 +57,7 @@ export type StandbyStep =
       readonly captureId: string;
       readonly maxPauseMs: number;
       readonly isLive?: boolean;
+      readonly watchedPaths?: readonly (readonly string[])[];
     }
   /** Source: stores the counts, and sends the snapshot. `baseId` is the capture in the spare generation, or empty. */
   | {
@@ -106,6 +107,8 @@ export interface CaptureReport {
   readonly pausedMs: number;
   /** Empty on success. A failure is part of the report, because a failed capture has paused the task too. */
   readonly error: string;
+  /** For each volume, the `watchedPaths` that exist after the capture. Absent if the source runs version 0.3. */
+  readonly volumes?: readonly Pick<VolumeOrigin, "entries">[];
 }
 
 export interface InstallReport {

@@ -14,6 +14,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { StandbySource } from "../../../worker/features/standby/source.ts";
 import { StandbyTarget } from "../../../worker/features/standby/target.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
@@ -192,6 +193,43 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
     initialize();
     await write(name, "reinitialized");
     expect(listRows(name)).toContainEqual(expect.objectContaining({ wipedVolumes: [`${name}_data`] }));
+  });
+
+  test.each([
+    { name: "late", change: "reinitialized", isRecreated: true },
+    { name: "gone", change: "deleted", isRecreated: false },
+  ])("keeps the earlier copy of a database that is $change during a refresh", async ({ name, isRecreated }) => {
+    await create(name);
+    const base = world.path("w1", `${name}_data`, "base");
+    mkdirSync(world.path("w1", `${name}_data`, "global"));
+    writeFileSync(join(base, "table"), Buffer.alloc(1_000_000));
+    await write(name, "orders");
+    const { capturedAt } = await untilAttempted(name);
+    const { capture } = StandbySource.prototype;
+    const spy = vi.spyOn(StandbySource.prototype, "capture");
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementationOnce(function (this: StandbySource, ...args) {
+      rmSync(base, { recursive: true });
+      if (isRecreated) mkdirSync(base);
+      if (isRecreated) writeFileSync(join(base, "catalog"), Buffer.alloc(500_000));
+      return capture.apply(this, args);
+    });
+    await write(name, "more orders");
+    const kept = listRows(name).find(({ wipedVolumes }) => wipedVolumes !== undefined);
+    expect(kept?.capturedAt).toBe(capturedAt);
+    expect(readCopies(name)).toContain("orders");
+  });
+
+  test("raises no alert when a database creates the file of a table again", async () => {
+    await create("unlogged");
+    const at = (name: string): string => world.path("w1", "unlogged_data", "base", name);
+    writeFileSync(at("orders"), Buffer.alloc(700_000));
+    writeFileSync(at("staging"), Buffer.alloc(300_000));
+    await write("unlogged", "before the crash");
+    writeFileSync(at("staging.new"), "");
+    renameSync(at("staging.new"), at("staging"));
+    await write("unlogged", "after the crash");
+    expect(listAlerts("unlogged")).toEqual([]);
   });
 
   test("keeps the copy of a single database file that starts over, but not of a file that is saved or rotated", async () => {

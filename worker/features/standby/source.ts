@@ -1,3 +1,4 @@
+import { assertPresent } from "../../../base/assert.ts";
 import { getErrorMessage, precondition } from "../../../base/error.ts";
 import { getStorageName } from "../../../base/standby-storage.ts";
 import {
@@ -12,7 +13,7 @@ import type { FeatureHost } from "../../io/feature.ts";
 import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
 import { waitForHealthChecks } from "../../io/volumes/health-gate.ts";
 import { getSubdirectory, requireLocalVolume } from "../../io/volumes/local-directory.ts";
-import { OriginCollector } from "../../io/volumes/origin.ts";
+import { OriginCollector, readEntries } from "../../io/volumes/origin.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { advanceRefreshCounts } from "../../io/volumes/refresh-counts.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
@@ -169,7 +170,7 @@ export class StandbySource {
         if ((await listVolumeFiles(volume, { isLive: false, signal })).fingerprint !== listings[index]?.fingerprint)
           return { pausedMs, error: `another process changed volume ${name} while it was being copied` };
       this.#capture = createCapture(captureId, listings);
-      return { pausedMs, error: "" };
+      return { pausedMs, error: "", ...(await readWatchedPaths(operation, volumes, listings)) };
     } catch (error) {
       const pausedMs = getPausedMs();
       signal.throwIfAborted();
@@ -179,15 +180,16 @@ export class StandbySource {
   }
 
   async #captureLive(
-    { id, captureId }: Operation<"capture">,
+    operation: Operation<"capture">,
     volumes: readonly NamedPaths[],
     signal: AbortSignal,
   ): Promise<CaptureReport> {
+    const { id, captureId } = operation;
     try {
       const listings = [];
       for (const paths of volumes) listings.push(await this.#getSnapshot(paths.name).captureLive(paths, signal));
       this.#capture = createCapture(captureId, listings);
-      return { pausedMs: 0, error: "" };
+      return { pausedMs: 0, error: "", ...(await readWatchedPaths(operation, volumes, listings)) };
     } catch (error) {
       await this.#freeSpaceAfter(error, id);
       throw error;
@@ -279,4 +281,17 @@ export class StandbySource {
 function createCapture(id: string, listings: readonly CapturedListing[]): Capture {
   const isSettled = listings.every((listing) => listing.isSettled);
   return { id, fingerprints: isSettled ? listings.map(({ fingerprint }) => fingerprint).join() : undefined, listings };
+}
+
+async function readWatchedPaths(
+  { watchedPaths }: Operation<"capture">,
+  volumes: readonly NamedPaths[],
+  listings: readonly VolumeListing[],
+): Promise<Pick<CaptureReport, "volumes">> {
+  if (watchedPaths === undefined) return {};
+  const reports = volumes.map(async ({ volume }, index) => {
+    const listing = assertPresent(listings[index], "the volume's listing");
+    return { entries: await readEntries(volume, watchedPaths[index] ?? [], listing) };
+  });
+  return { volumes: await Promise.all(reports) };
 }

@@ -1,10 +1,11 @@
+import type { Stats } from "node:fs";
 import { lstat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { VolumeOrigin } from "../../../model/volume/emptied-volumes.ts";
 import { type LargeEntry, maxEntryPathLength, maxLargeEntries } from "../../../model/volume/large-entries.ts";
 import { getVolumeIds } from "../../../model/volume/volume-ids.ts";
 import type { Engine } from "../../engine/engine.ts";
-import { type ListedEntry, pathEncoding } from "./file-list.ts";
+import { type ListedEntry, pathEncoding, type VolumeListing } from "./file-list.ts";
 
 type SizedEntry = Omit<LargeEntry, "createdAt">;
 
@@ -42,8 +43,8 @@ export class OriginCollector {
     const entries: LargeEntry[] = [];
     for (const entry of new Set([...this.#largest, ...this.#watched])) {
       // The running task may have removed the entry.
-      const createdAt = await readCreationTime(directory, entry.path).catch(() => undefined);
-      if (createdAt !== undefined) entries.push({ ...entry, createdAt: Math.max(0, Math.floor(createdAt)) });
+      const stats = await readStats(directory, entry.path).catch(() => undefined);
+      if (stats !== undefined) entries.push({ ...entry, createdAt: getCreationTime(stats) });
     }
     return { ...getVolumeIds(await engine.volumeStore.find(name)), entries };
   }
@@ -64,10 +65,33 @@ export class OriginCollector {
   }
 }
 
-async function readCreationTime(directory: string, path: string): Promise<number> {
+/**
+ * Describes the paths that exist without listing the volume again. The size of the volume itself is an upper bound, and
+ * other directories have no size.
+ */
+export async function readEntries(
+  directory: string,
+  paths: readonly string[],
+  { bytes, entryCount }: Pick<VolumeListing, "bytes" | "entryCount">,
+): Promise<readonly LargeEntry[]> {
+  const entries: LargeEntry[] = [];
+  for (const path of paths) {
+    const stats = await readStats(directory, path).catch(() => undefined);
+    if (stats === undefined) continue;
+    const size = path === "" ? Math.ceil(bytes) + entryCount * directoryBytes : stats.isFile() ? stats.size : 0;
+    entries.push({ path, bytes: size, createdAt: getCreationTime(stats) });
+  }
+  return entries;
+}
+
+function getCreationTime({ birthtimeMs }: Stats): number {
+  return Math.max(0, Math.floor(birthtimeMs));
+}
+
+async function readStats(directory: string, path: string): Promise<Stats> {
   const own = await lstat(Buffer.concat([Buffer.from(`${directory}/`), Buffer.from(path, pathEncoding)]));
-  if (path !== "") return own.birthtimeMs;
+  if (path !== "") return own;
   // `_data` itself may have been deleted with the database, but a disk that is mounted there is copied as a whole.
   const parent = await lstat(dirname(directory));
-  return (own.dev === parent.dev ? parent : own).birthtimeMs;
+  return own.dev === parent.dev ? parent : own;
 }

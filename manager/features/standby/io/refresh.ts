@@ -141,12 +141,19 @@ export class Refresh {
     // Another node would not accept empty volumes either.
     const baseId = await (source.volumes.every(({ isEmpty }) => isEmpty) ? open() : this.#blameTarget(open));
     const capturedAt = clock.now();
-    const { pausedMs, error } = parseCaptureReport(
-      await run(from, { kind: "capture", serviceId, captureId, maxPauseMs, isLive }),
+    const {
+      pausedMs,
+      error,
+      volumes: captured,
+    } = parseCaptureReport(
+      await run(from, { kind: "capture", serviceId, captureId, maxPauseMs, isLive, watchedPaths }),
     );
     this.#result = { ...this.#result, pausedMs: Math.min(pausedMs, 2 * maxPauseMs) };
     if (error.includes(expiredPauseText)) this.#failWithOverrun(countFailedPause(this.#policy, this.#standby));
     if (error !== "") throw new Error(`node ${getNodeName(this.#port.view(), from)}: ${error}`);
+    // The database may have started over since `stage`, and the next refresh would then keep the wrong copy.
+    const volumes = source.volumes.map((volume, index) => ({ ...volume, ...captured?.[index] }));
+    await this.#protectFiles({ ...source, volumes }, filledVolumes, signal);
     const lastingNames = this.#listLastingVolumes().filter((name) => filledVolumes.includes(name));
     const refreshCounts = counts
       .filter(({ name }) => lastingNames.includes(name))
