@@ -61,8 +61,8 @@ export interface ManagerFeature extends Pick<Feature, "getSpecWarnings">, Outage
   readonly createControllers?: (port: FeaturePort) => readonly Controller[];
   /** Checks a resolved spec against the cluster state before the spec is stored. Throws, or returns warnings. */
   readonly checkService?: (draft: Draft, spec: ServiceSpec, check: ServiceCheck) => readonly string[];
-  /** Returns the warnings that a stack deploy repeats for a service that it does not change. */
-  readonly checkUnchangedService?: (view: View, spec: ServiceSpec, id: ServiceId) => readonly string[];
+  /** Returns the warnings of `checkService` that come from measurements. A stack revision reports them as notes. */
+  readonly listMeasuredCosts?: (view: View, spec: ServiceSpec, id: ServiceId) => readonly string[];
   /** Throws if the node must not be removed without `--force`. */
   readonly checkNodeRemoval?: (view: View, id: NodeId) => void;
   /** Discards the work that was in progress in an older state, after `swarm restore` or `--force-new-cluster`. */

@@ -91,7 +91,7 @@ export interface StackDeployResponse {
   readonly Supersedes?: number;
   readonly Changes: readonly StackObjectChange[];
   readonly Warnings: readonly string[];
-  /** The entries of `Warnings` that only state the limits of a rollback. They are no reason to refuse it. */
+  /** The entries of `Warnings` that only state the limits of a rollback, or a measured cost. `--strict` accepts them. */
   readonly Notes?: readonly string[];
   /** The entries of `Warnings` that a user should confirm, such as a switch to another volume. */
   readonly Confirmations?: readonly string[];

@@ -15,7 +15,7 @@ export const managerFeature: ManagerFeature = {
     rejectUnknownTarget(draft, spec, service);
     return listPauseWarnings(draft, spec, service?.id);
   },
-  checkUnchangedService: listPauseWarnings,
+  listMeasuredCosts: listPauseWarnings,
   onClusterRestore(draft, now) {
     dropUnfinishedRuns(draft, now);
     requestReadBacks(draft);

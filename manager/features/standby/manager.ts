@@ -26,5 +26,5 @@ export const managerFeature: ManagerFeature = {
   explainOutage,
   checkNodeRemoval: rejectRemovalWithCopy,
   checkService: (draft, spec, { service }) => listSpecWarnings(draft, spec, service?.id),
-  checkUnchangedService: listCostWarnings,
+  listMeasuredCosts: listCostWarnings,
 };

@@ -24,7 +24,7 @@ import { findStackService, listServices } from "../history.ts";
 import { runsOnDeploy } from "../jobs.ts";
 import { mapNetworks, toRecordedSpec } from "../recorded-spec.ts";
 import { compareStates } from "../warnings/transition.ts";
-import { listWarnings } from "../warnings/warnings.ts";
+import { listCostNotes, listWarnings } from "../warnings/warnings.ts";
 import { resolveFiles, storeFiles, withoutDraftIds } from "./files.ts";
 import { requireAuthServices } from "./forward-auth.ts";
 import { releaseFreedPorts } from "./freed-ports.ts";
@@ -114,6 +114,7 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
   // No user can resolve a conflict during an automatic rollback, which therefore only warns.
   if (proposal.isAutomatic !== true) yield* rejectRouteConflicts(transition, unlisted);
   const final = yield* listWarnings(transition, unlisted, actor.context);
+  notes.push(...(yield* listCostNotes(transition, rollbackTo !== undefined, actor.context)));
   const confirmations = [...(proposal.confirmations ?? []), ...final.confirmations];
   const atRisk = final.confirmations.length === 0 ? [] : (proposal.atRisk ?? []);
   if (rollbackTo !== undefined && atRisk.length > 0) {

@@ -14,6 +14,7 @@ import { findChangedFields } from "../../../../model/service/spec-change.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
 import { listRecentVersions } from "../baseline.ts";
 import {
+  type Deploy,
   findLastSuccess,
   findOrigin,
   findStackService,
@@ -22,16 +23,17 @@ import {
   listDeploys,
   listRecordedServices,
 } from "../history.ts";
+import { listKeptServices } from "../kept-services.ts";
 import { toRecordedSpec } from "../recorded-spec.ts";
+import { listSecretNames, type RevertedSecret } from "./secrets.ts";
 import type { Transition } from "./transition.ts";
 
-/** Names each live setting that no deploy has written, and that the revision overwrites. */
-export function* listOverwrittenChanges({
-  stack,
-  before: view,
-  after: outcome,
-  changed,
-}: Transition): Pausable<readonly string[]> {
+/** Names each live setting that no deploy has written, and that the revision overwrites. `reverted` have their own warning. */
+export function* listOverwrittenChanges(
+  { stack, before: view, after: outcome, changed }: Transition,
+  reverted: readonly RevertedSecret[],
+): Pausable<readonly string[]> {
+  const revertedNames = new Set(reverted.map(({ name }) => name));
   const versionsByName = listDeployedVersions(view, stack);
   // An unfinished first deploy may not have created a service yet.
   const removed = new Set(findLastSuccess(view, stack) && listRecentVersions(view, stack).removed);
@@ -41,7 +43,12 @@ export function* listOverwrittenChanges({
     if (before === undefined) return removed.has(name) ? [`${prefix} was removed`] : [];
     const deployed = (versionsByName.get(name) ?? []).map((entry) => getSpec(view, entry));
     const [current, next] = [toRecordedSpec(view, before.spec), toRecordedSpec(outcome, after.spec)];
-    const settings = tolerateInvalidSpec(() => listOverwrittenSettings(deployed, current, next), []);
+    const nextSecrets = listSecretNames([after]);
+    const lostSecrets = [...listSecretNames([before])].filter((secret) => !nextSecrets.has(secret));
+    const isRotation = lostSecrets.length > 0 && lostSecrets.every((secret) => revertedNames.has(secret));
+    const settings = tolerateInvalidSpec(() => listOverwrittenSettings(deployed, current, next), []).filter(
+      (setting) => setting !== "secrets" || !isRotation,
+    );
     return settings.length === 0
       ? []
       : [`${prefix} (${settings.join(", ")}). To keep the change, deploy a file that has it, or repeat it afterwards`];
@@ -63,8 +70,8 @@ export function listOverwrittenCount(before: View, after: View, stack: string, n
 }
 
 /**
- * Returns the specs that the files have given each service: that of its last successful deploy, and those of the
- * failures since. An import, or a rollback to an import, keeps a manual change, but does not add it to the file.
+ * Returns the specs that the files have given each service: that of its last successful deploy, those of the
+ * failures since, and those that a rollback has kept. An import, or a rollback to an import, keeps a manual change, but does not add it to the file.
  */
 function listDeployedVersions(view: View, stack: string): ReadonlyMap<string, readonly PlannedService[]> {
   const deploys = listDeploys(view, stack);
@@ -77,7 +84,23 @@ function listDeployedVersions(view: View, stack: string): ReadonlyMap<string, re
   const failures = deploys
     .filter((deploy) => deploy.revision.number > since && !hasSucceeded(deploy))
     .flatMap((deploy) => (findOrigin(deploy, deploys) ?? deploy).plan.services);
-  return Map.groupBy([...latest.values(), ...failures], ({ name }) => name);
+  const kept = deploys
+    .filter(({ revision }) => revision.number > since)
+    .flatMap((deploy) => listKeptVersions(view, deploy, deploys));
+  return Map.groupBy([...latest.values(), ...failures, ...kept], ({ name }) => name);
+}
+
+/** A kept spec may include manual changes, so this returns the spec of the last deploy that had the same image. */
+function listKeptVersions(view: View, rollback: Deploy, deploys: readonly Deploy[]): readonly PlannedService[] {
+  const names = new Set(listKeptServices(view, rollback, deploys).map(({ Name }) => Name));
+  const toKey = (entry: PlannedService): string =>
+    `${entry.name} ${getSpec(view, entry).TaskTemplate.ContainerSpec.Image}`;
+  const select = ({ plan }: Deploy): readonly PlannedService[] => plan.services.filter(({ name }) => names.has(name));
+  const earlier = deploys.filter(
+    ({ revision }) => revision.kind === "deploy" && revision.number < rollback.revision.number,
+  );
+  const latest = new Map(earlier.flatMap(select).map((entry) => [toKey(entry), entry]));
+  return select(rollback).flatMap((entry) => latest.get(toKey(entry)) ?? []);
 }
 
 function listOverwrittenSettings(

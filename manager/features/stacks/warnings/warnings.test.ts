@@ -1,6 +1,8 @@
 import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
+import { asId } from "../../../../base/id.ts";
 import type { StackDeployRequest, StackDeployResponse, StackRevisionSpecs } from "../../../../model/stack/api.ts";
+import { joinCommand } from "../../../plan/scenario/leader.ts";
 import { createDraft } from "../../../store/draft.ts";
 import { deployer, StackClient, type StackFile } from "../test/client.ts";
 import { StackCluster } from "../test/cluster.ts";
@@ -238,6 +240,31 @@ describe("manual change", () => {
     expect(await preview({ web: "image=web:2" })).toEqual([]);
   });
 
+  test("is not the version that a rollback has kept", async () => {
+    for (const tag of [1, 2]) await cluster.deploy({ db: `image=db:${tag} ${pg("data")}`, web: `image=web:${tag}` });
+    await rollBack({ Keep: ["db"] });
+    await cluster.deploy({ db: `image=db:2 ${pg("data")}`, web: "image=web:bad" }, { Atomic: true });
+    cluster.updateService("db", "env=FIX=1");
+    expect(await preview({ db: `image=db:3 ${pg("data")}`, web: "" })).toEqual([
+      expect.stringContaining("service shop_db (env FIX)."),
+    ]);
+  });
+
+  test("of a rotated secret gets one warning, whose advice also works for a rollback", async () => {
+    const file = (tag: number) => ({ api: "secret=shop_key", web: `image=web:${tag} secret=shop_key` });
+    for (const tag of [1, 2]) await cluster.deploy(file(tag), { Secrets: [cluster.admin.toFile("shop_key", "old")] });
+    const { Labels, ...rotated } = cluster.admin.toFile("shop_key.2", "new");
+    cluster.world.mustRun({
+      kind: "createSecret",
+      spec: { ...rotated, Labels: { ...Labels, "skein.version-of": "shop_key" } },
+    });
+    const id = [...cluster.world.state.secrets()].find(({ spec }) => spec.Name === rotated.Name)?.id;
+    for (const key of ["api", "web"]) cluster.updateService(key, `secret=${id}:${rotated.Name}`);
+    expect((await rollBack({ To: 1 })).Warnings).toEqual([
+      expect.stringMatching(/older content.*After a rollback, run: skein secret rotate --resume shop_key$/),
+    ]);
+  });
+
   test("of an autoscaled count stays until the file has another count", async () => {
     const deploy = async (options: string) => {
       const { Warnings } = await cluster.deploy({ web: `skein.autoscale=1..9 ${options}` });
@@ -257,6 +284,22 @@ describe("manual change", () => {
     cluster.updateService("web", "env=FIX=1");
     expect((await rollBack()).Notes).toEqual([expect.stringMatching(/undoes revision 2 too.*--to 2 shop/)]);
   });
+});
+
+test("reports a slow standby copy as a note, which a rollback omits for an untouched service", async () => {
+  const file = (tag: number, db = "") => ({ db: `${pg("data")} skein.standby=1m ${db}`, web: `image=web:${tag}` });
+  for (const tag of [1, 2]) await cluster.deploy(file(tag));
+  const { world } = cluster;
+  world.mustRun(joinCommand("w1", "worker"));
+  world.observe({ kind: "nodeStatus", nodeId: asId("w1"), state: "ready", message: "", address: "192.168.0.2" });
+  world.mustRun({ kind: "planStandbys" });
+  const times = { attemptedAt: world.now, capturedAt: world.now, pausedMs: 0, pauseDebtMs: 7_500 };
+  const standbyId = [...world.state.standbys()][0]?.id ?? "";
+  world.mustRun({ kind: "noteStandby", standbyId, event: { kind: "refreshed", targetFailures: 0, ...times } });
+  const Notes = [expect.stringContaining("shop_db falls behind")];
+  for (const db of ["", "env=A=1"])
+    expect(await cluster.admin.deploy(file(3, db), { DryRun: true })).toMatchObject({ Warnings: Notes, Notes });
+  expect((await rollBack({ DryRun: true })).Warnings).toEqual([]);
 });
 
 test("names a service when it leaves the file, unless its profile is only inactive", async () => {

@@ -28,25 +28,36 @@ export function* listWarnings(
   unlisted: readonly string[],
   context: Context,
 ): Pausable<TransitionWarnings> {
-  const data = listDataWarnings(transition);
+  const [data, reverted] = [listDataWarnings(transition), listRevertedSecrets(transition)];
   const warnings = [
     ...data.warnings,
     ...(yield* listLostSettings(transition)),
-    ...listRevertedSecrets(transition),
-    ...(yield* listOverwrittenChanges(transition)),
+    ...reverted.map(({ warning }) => warning),
+    ...(yield* listOverwrittenChanges(transition, reverted)),
     ...listLeftServices(transition, unlisted),
     ...withoutMirrored(
       yield* flatMapPausably(transition.changed, (service) => checkFinalSpec(transition, service, context)),
     ),
-    ...(yield* flatMapPausably(transition.services, ({ before, after }) =>
-      after === undefined || before?.spec !== after.spec
-        ? []
-        : context.features.flatMap(
-            (feature) => feature.checkUnchangedService?.(transition.after, after.spec, after.id) ?? [],
-          ),
-    )),
   ];
   return { warnings, confirmations: data.confirmations };
+}
+
+/**
+ * Returns the measured costs of the services' settings, such as slow standby copies. They are not an effect of the revision,
+ * so they are notes. A rollback happens in a hurry, so it omits the services that it does not change.
+ */
+export function listCostNotes(
+  transition: Transition,
+  isRollback: boolean,
+  context: Context,
+): Pausable<readonly string[]> {
+  return flatMapPausably(isRollback ? transition.changed : transition.services, ({ after }) =>
+    after === undefined
+      ? []
+      : context.features.flatMap(
+          (feature) => feature.listMeasuredCosts?.(transition.after, after.spec, after.id) ?? [],
+        ),
+  );
 }
 
 /** Returns the warnings about a switched or unmounted volume, an older image on newer data, and a lost majority. */
