@@ -47,7 +47,7 @@ export const grant = command({
       "Write a certificate directory for DOCKER_CERT_PATH",
     ],
     [
-      "skein access grant ci --role deploy --stack shop --issuer github --claim repository=acme/shop --claim ref=refs/heads/main",
+      "skein access grant ci --role deploy --stack shop --issuer github --claim repository=acme/shop --claim ref=refs/heads/main --claim event_name=push",
       "Let the workflows of one branch deploy without a stored token",
     ],
   ],

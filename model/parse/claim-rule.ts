@@ -25,12 +25,26 @@ export function parseClaimRule(
   }
   if (pipelineIssuer !== undefined) {
     const issuer = parseIssuer("Credential.Issuer", issuerAliases.get(pipelineIssuer) ?? pipelineIssuer);
+    rejectUnmatchable(issuer, claims);
     return requireOwner({ issuer, claims, isPipeline: true });
   }
   if (provider !== undefined) return requireOwner({ issuer: provider.issuer, claims });
   throw invalid(
     "Credential.Claims: no OpenID Connect provider is configured: run `skein access oidc` first, or add --issuer for a pipeline",
   );
+}
+
+function rejectUnmatchable(issuer: string, { ref }: ClaimRule["claims"]): void {
+  if ([...issuerAliases.values()].some((known) => issuer === `${known}/`))
+    throw invalid(`Credential.Issuer: no token has the issuer ${issuer}: remove the last slash`);
+  if (isGithubIssuer(issuer) && ref?.startsWith("refs/") === false)
+    throw invalid(`Credential.Claims: GitHub's claim ref is a full Git reference: use ref=refs/heads/${ref}`);
+}
+
+/** Includes GitHub Enterprise. */
+export function isGithubIssuer(issuer: string): boolean {
+  const { hostname, pathname } = new URL(issuer);
+  return hostname.startsWith("token.actions.") || pathname.startsWith("/_services/token");
 }
 
 /** Returns the text unchanged, because the `iss` claim is compared exactly. */
@@ -81,10 +95,8 @@ function requireOwner(rule: ClaimRule): ClaimRule {
 }
 
 function listPipelineOwners({ issuer, claims: { sub = "" } }: ClaimRule): readonly string[] {
-  const { hostname, pathname } = new URL(issuer);
   // Customers can change the format of `sub`, for example to "environment:production".
-  if (hostname.startsWith("token.actions.") || pathname.startsWith("/_services/token"))
-    return /^repo:[^:/]+\/[^:]+/.test(sub) ? ["sub"] : githubOwners;
-  if (hostname === "gitlab.com") return /^project_(?:path|id):[^:]+/.test(sub) ? ["sub"] : gitlabOwners;
+  if (isGithubIssuer(issuer)) return /^repo:[^:/]+\/[^:]+/.test(sub) ? ["sub"] : githubOwners;
+  if (new URL(issuer).hostname === "gitlab.com") return /^project_(?:path|id):[^:]+/.test(sub) ? ["sub"] : gitlabOwners;
   return [...githubOwners, ...gitlabOwners, "sub"];
 }

@@ -9,6 +9,7 @@ import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
 import { requireSessionSupport } from "../compat/old-managers.ts";
 import type { Context } from "../context.ts";
+import { listPipelineWarnings } from "./pipeline-warnings.ts";
 import { endSessions } from "./session.ts";
 
 /** How long an expired grant is still listed. */
@@ -45,7 +46,7 @@ export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, contex
   draft.put("grant", { ...grant, ...renewal, id, meta: newMeta(context.now) });
   return {
     id,
-    warnings: [...(existing === undefined ? [] : [formatReplacedWarning(existing)]), ...getBranchWarnings(grant)],
+    warnings: [...(existing === undefined ? [] : [formatReplacedWarning(existing)]), ...listPipelineWarnings(grant)],
   };
 }
 
@@ -62,15 +63,4 @@ function formatReplacedWarning({ name, role, credential }: Grant): string {
     return `replaced the existing grant for ${name} (role ${role}); its sessions have ended`;
   const credentialKind = credential.kind === "key" ? "certificate" : "token";
   return `replaced the existing grant for ${name} (role ${role}); the previous ${credentialKind} is no longer valid`;
-}
-
-/** The claims with which GitHub and GitLab limit a grant to some of a repository's pipelines. */
-const pipelineFilter = /^(?:sub|ref|ref_path|ref_protected|workflow_ref|environment|event_name|pipeline_source)$/;
-
-function getBranchWarnings({ name, role, oidc }: Pick<Grant, "name" | "role" | "oidc">): readonly string[] {
-  if (role === "view" || !oidc?.isPipeline || Object.keys(oidc.claims).some((claim) => pipelineFilter.test(claim)))
-    return [];
-  return [
-    `pipelines of every branch can use the grant ${name}: add the claim ref=refs/heads/main (GitHub) or ref_path=refs/heads/main (GitLab)`,
-  ];
 }

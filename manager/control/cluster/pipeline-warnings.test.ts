@@ -1,0 +1,44 @@
+import { expect, test } from "vitest";
+import { parseClaimRule } from "../../../model/parse/claim-rule.ts";
+import { listPipelineWarnings } from "./pipeline-warnings.ts";
+
+const provider = { issuer: "https://id.example.com", clientId: "skein" };
+
+function parse(issuer, claims) {
+  return parseClaimRule(Object.fromEntries(claims.split(" ").map((claim) => claim.split("="))), issuer, provider);
+}
+
+function warn(issuer, claims, stack = "shop") {
+  return listPipelineWarnings({ name: "ci", role: "deploy", stacks: [stack], oidc: parse(issuer, claims) });
+}
+
+test.each([
+  ["github", "repository=acme/shop event_name=pull_request", "every pull request"],
+  ["github", "sub=repo:acme/shop:pull_request", "every pull request"],
+  ["gitlab", "project_id=20 pipeline_source=merge_request_event", "every pull request"],
+  ["github", "repository=acme/shop event_name=push", "pipelines of every branch"],
+  ["github", "repository=acme/shop ref=refs/heads/main", "event_name=push"],
+  ["gitlab", "project_id=20 ref=main", "ref_path=refs/heads/main"],
+  [undefined, "repository=acme/shop ref=refs/heads/main", "add --issuer"],
+])("warns about a grant for production with the issuer %s and the claims %s", (issuer, claims, text) => {
+  expect(warn(issuer, claims)).toEqual([expect.stringContaining(text)]);
+});
+
+test.each([
+  ["github", "repository=acme/shop event_name=pull_request", "shop--*"],
+  ["github", "repository=acme/shop", "shop--*"],
+  ["github", "repository=acme/shop ref=refs/heads/main event_name=push", "shop"],
+  ["github", "repository=acme/shop environment=production", "shop"],
+  ["gitlab", "project_id=20 ref_path=refs/heads/main", "shop"],
+  ["gitlab", "project_id=20 ref=main ref_type=branch", "shop"],
+  [undefined, "groups=developers", "shop"],
+])("accepts the issuer %s with the claims %s for %s without a warning", (issuer, claims, stack) => {
+  expect(warn(issuer, claims, stack)).toEqual([]);
+});
+
+test.each([
+  ["github", "repository=acme/shop ref=main", "ref=refs/heads/main"],
+  ["https://token.actions.githubusercontent.com/", "repository=acme/shop", "remove the last slash"],
+])("rejects the issuer %s with the claims %s, which no token can match", (issuer, claims, fix) => {
+  expect(() => parse(issuer, claims)).toThrow(fix);
+});
