@@ -103,7 +103,7 @@ describe("isolation", () => {
     ["x-skein: {}", "", "services.web: host shop.example.com lacks the preview's name: set x-skein.http.host"],
     ["x-skein: { http: { host: www.pr42.com } }", "", "host www.pr42.com lacks the preview's name"],
     ["ports: ['8080:80']", "", "port 8080 is fixed"],
-    ["volumes: ['/srv/uploads:/uploads']", "", 'host path /srv/uploads is writable: add ":ro"'],
+    ["volumes: ['/srv/uploads:/uploads']", "", "host path /srv/uploads is writable: mount a volume"],
     ["volumes: ['/var/run/docker.sock:/docker.sock:ro']", "", "host path /var/run/docker.sock gives access"],
     ["volumes: ['/var/lib/docker/volumes:/all:ro']", "", "host path /var/lib/docker/volumes gives access"],
     ["privileged: true", "", "skein.privileged gives access to the node"],
@@ -198,6 +198,28 @@ secrets: { key: { name: !reset null } }`,
     expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Name)).toContain("sandbox");
   });
 
+  test("ignores reservations in a deploy, and rejects them in a service update", async () => {
+    writePreviewFile("deploy: { resources: { reservations: { cpus: '0.5', memory: 64M }, limits: { memory: 1G } } }");
+    expect(await deploy("--preview pr42")).toMatchObject({ exitCode: 0 });
+    const { Reservations, Limits } = getSpec("shop--pr42_web").TaskTemplate.Resources;
+    expect([Reservations?.NanoCPUs, Reservations?.MemoryBytes, Limits.MemoryBytes]).toEqual([
+      undefined,
+      undefined,
+      2 ** 30,
+    ]);
+    expect((await run("service update --detach --reserve-cpu 1 shop--pr42_web")).stderr).toContain("cannot reserve");
+  });
+
+  test.each([
+    ["networks: { default: { external: true, name: shop_default } }", "network shop_default is not the preview's"],
+    ["networks: { default: { external: true, name: shop_missing } }", "network shop_missing is not the preview's"],
+    ["volumes: { data: { name: shop_data } }", "volume shop_data is external"],
+  ])("names the edit for {%s} if the caller cannot see production", async (rest, message) => {
+    writePreviewFile("", rest);
+    cluster.callAs(pipeline);
+    expect((await deploy("--preview pr42")).stderr).toContain(message);
+  });
+
   test("warns about a production secret's value only if the caller has access to production", async () => {
     writePreviewFile("", "");
     expect((await deploy("--preview pr1")).stderr).toContain("has the same value as a secret of stack shop");
@@ -225,6 +247,23 @@ describe("access", () => {
     expect((await run("service inspect shop_web")).exitCode).toBe(1);
     expect((await run("stack rm shop--old")).stderr).toContain("Nothing found");
     expect((await run("stack rm shop--pr42")).stdout).toContain("Removing preview");
+  });
+
+  test.each(["shop--*", "shop"])("keeps a grant for %s from changing what previews share", async (stack) => {
+    await run("secret create --label skein.stack=shop--* sandbox preview.key");
+    await deploy("--preview pr1");
+    cluster.callAs({ ...pipeline, stacks: [stack] });
+    for (const line of ["secret rm sandbox", "secret create --label skein.stack=shop--* other preview.key"])
+      expect((await run(line)).stderr).toContain("which all previews share: ask an admin");
+    expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Name)).toContain("sandbox");
+  });
+
+  test("advises a name that the caller can use", async () => {
+    cluster.callAs(pipeline);
+    expect((await run("secret create loose preview.key")).stderr).toContain("stack deploy --preview NAME");
+    await deploy("--preview pr1");
+    expect((await run("secret create loose preview.key")).stderr).toContain("name it shop--pr1_loose");
+    expect(await run("secret create shop--pr1_loose preview.key")).toMatchObject({ exitCode: 0 });
   });
 
   test("includes the previews in a grant for their parent", async () => {

@@ -19,7 +19,8 @@ import { enforceStrict } from "./warnings.ts";
 /** Builds the specs, and runs the checks that need both the compose file and the cluster. Changes nothing. */
 export async function prepareDeployment({ api, terminal }: ClientContext, request: StackRequest): Promise<Deployment> {
   const { stack, compose, plan, options } = request;
-  await checkExternalNetworks(api, plan);
+  // The managers check the networks of a preview, and name the edit that isolates it.
+  if (request.preview === undefined) await checkExternalNetworks(api, plan);
   const existing = await listStackServices(api, stack);
   const unresolved = Object.keys(compose.services ?? {}).map((key) => toFileService(request, key, existing));
   for (const service of unresolved) if (request.strayKeyServices?.includes(service.key)) rejectRemovedSettings(service);

@@ -1,3 +1,4 @@
+import { isPreviewScope } from "../../../base/preview.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -19,9 +20,9 @@ interface NamedObject {
  */
 export function requireOwnStack(caller: Caller, kind: string, object: NamedObject, all: View): void {
   if (caller.stacks === undefined) return;
-  const labelledStack = getStack(kind, object.Labels);
-  const stack = labelledStack || (findStackByPrefix(caller, object.Name) ?? caller.stacks[0] ?? "");
-  if (!caller.stacks.includes(stack) || isNamedAfter(stack, object.Name, listStacks(all))) {
+  const stacks = listWritableStacks(caller);
+  const stack = getStack(kind, object.Labels) || (findStackByPrefix(caller, object.Name) ?? stacks[0] ?? "");
+  if (!stacks.includes(stack) || isNamedAfter(stack, object.Name, listStacks(all))) {
     requireOwnLabels(caller, kind, object);
     return;
   }
@@ -35,14 +36,27 @@ export function requireOwnStack(caller: Caller, kind: string, object: NamedObjec
 }
 
 export function requireOwnLabels(caller: Caller, kind: string, { Name, Labels }: NamedObject): void {
-  const { stacks } = caller;
-  if (stacks === undefined || stacks.includes(getStack(kind, Labels))) return;
+  if (caller.stacks === undefined) return;
+  const [stacks, stack] = [listWritableStacks(caller), getStack(kind, Labels)];
+  if (stacks.includes(stack)) return;
+  if (isPreviewScope(stack))
+    throw permissionError(caller, `permission to change ${kind} ${Name}, which all previews share: ask an admin`);
+  if (stacks.length === 0)
+    throw permissionError(
+      caller,
+      `permission to put ${kind} ${Name} outside a preview: deploy it with "skein stack deploy --preview NAME"`,
+    );
   const own = `${stacks.length === 1 ? "stack" : "stacks"} ${stacks.join(", ")}`;
   const label = `${stackLabel}=${findStackByPrefix(caller, Name) ?? stacks[0]}`;
   throw permissionError(
     caller,
     `permission to put ${kind} ${Name} outside ${own}: deploy it with the stack, or create it with --label ${label}`,
   );
+}
+
+/** `STACK--*` lets the caller use the objects that previews share, but is not a stack whose objects the caller may change. */
+function listWritableStacks({ stacks = [] }: Caller): readonly string[] {
+  return stacks.filter((stack) => !isPreviewScope(stack));
 }
 
 function getStack(kind: string, labels: Labels): string {

@@ -1,5 +1,6 @@
 import { asId, type ConfigId, type SecretId } from "../../../base/id.ts";
 import type { CreateResponse } from "../../../model/api/responses.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../../model/parse/secret-spec.ts";
@@ -62,7 +63,7 @@ function defineUpdate<Id extends SecretId | ConfigId>(
       },
     ],
     access: ({ id, spec }, caller, { visible }) => {
-      requireVisible(visible, table, id);
+      requireOwn(caller, visible, table, id);
       requireOwnLabels(caller, table, spec);
     },
     audit: { table, action: `${table} update` },
@@ -84,13 +85,14 @@ function defineRemove<Id extends SecretId | ConfigId>(
         respond: respondNoContent,
       },
     ],
-    access: ({ id }, _, { visible }) => requireVisible(visible, table, id),
+    access: ({ id }, caller, { visible }) => requireOwn(caller, visible, table, id),
     audit: { table, action: `${table} rm` },
     apply: (draft, { id }) => removeSecretOrConfig(draft, table, id),
   };
 }
 
-function requireVisible(visible: View, table: SecretTable, id: string): void {
+function requireOwn(caller: Caller, visible: View, table: SecretTable, id: string): void {
   const row = table === "secret" ? visible.secret(asId(id)) : visible.config(asId(id));
   if (row === undefined) throw notFoundError(table, id);
+  requireOwnLabels(caller, table, row.spec);
 }

@@ -9,13 +9,14 @@ import { classifyMount } from "../../../model/service/mount-kind.ts";
 import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
 import { expandServiceName } from "../../../model/service/volume-name.ts";
 import { findPreview, type Preview } from "../../../model/stack/preview.ts";
+import { AuthorizationError } from "../../authz/rbac/errors.ts";
 import { listSpecPrivileges } from "../../authz/rbac/privileges.ts";
 import { getOwner, ownerLabel } from "../../authz/rbac/stack-owner.ts";
 import { getNetworks } from "../../store/index.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { findReferencedSecretOrConfig } from "../../store/routes.ts";
 import type { ServiceCheck } from "../feature.ts";
-import { listDisabledLabels } from "./specs.ts";
+import { listDisabledLabels, reservesCapacity } from "./specs.ts";
 
 /* The rules that keep a preview away from other stacks. They apply to admins too, because a pull request writes the file. */
 
@@ -39,16 +40,20 @@ export function checkService(view: IndexedView, spec: ServiceSpec, { service }: 
   const [label] = listDisabledLabels(spec, preview);
   if (label !== undefined)
     throw invalid(`label ${label}: a preview has no backups, standby copies or active schedules; remove the label`);
+  if (reservesCapacity(spec))
+    throw invalid("Resources.Reservations: a preview cannot reserve CPU or memory; set a limit instead");
   const problems = listServiceProblems({ view, stack, preview }, spec);
   if (problems.length > 0) throw createIsolationError(stack, problems);
   return [];
 }
 
+/** The problems repeat only the names in the request, so the error needs no redaction. */
 export function createIsolationError(stack: string, problems: readonly string[]): SkeinError {
   const distinct = [...new Set(problems)];
   const more = distinct.length > problemsMax ? [`and ${distinct.length - problemsMax} more`] : [];
   const lines = [...distinct.slice(0, problemsMax), ...more].map((line) => `\n- ${line}`);
-  return invalid(`preview ${stack} must be isolated from production. Change ${previewFileName}:${lines.join("")}`);
+  const reason = `preview ${stack} must be isolated from production. Change ${previewFileName}:${lines.join("")}`;
+  return new AuthorizationError("INVALID", { reason });
 }
 
 /** Checks a network, secret or config that a deploy creates. With another name, the deploy could adopt an existing object. */
@@ -103,7 +108,9 @@ function findMountProblem(stack: string, serviceName: string, mount: Mount): str
     // A socket accepts requests even on a read-only mount.
     if (socketPaths.test(normalizePath(Source)))
       return `host path ${Source} gives access to the node: ${replace}, or remove the mount with "volumes: !override"`;
-    return ReadOnly === true ? undefined : `host path ${Source} is writable: add ":ro", or ${replace}`;
+    return ReadOnly === true
+      ? undefined
+      : `host path ${Source} is writable: ${replace}, or add ":ro" if your grant allows bind mounts`;
   }
   const { Name: driver = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
   const isLocal = ["", "local"].includes(driver);
@@ -152,7 +159,7 @@ function listReferenceProblems({ view, stack, preview }: Subject, spec: ServiceS
       const network = view.network(asId(Target)) ?? view.networkByName(Target);
       // The privileges cover the host's network.
       if (network?.kind === "predefined" || isUsable(Target, network?.spec.Labels)) return [];
-      return `network ${network?.spec.Name ?? Target} is not the preview's own: declare it under networks as "!override {}", ${share}`;
+      return `network ${Target} is not the preview's own: declare it under networks as "!override {}", ${share}`;
     }),
   ];
 }

@@ -42,7 +42,24 @@ export function listDisabledLabels({ Labels }: ServiceSpec, { parentData }: Prev
 /** A schedule is suspended instead of removed, because a job without a schedule would run during the deploy. */
 export function toPreviewSpec(spec: ServiceSpec): ServiceSpec {
   const Labels = Object.fromEntries(Object.entries(spec.Labels).filter(([label]) => !isCopyLabel(label)));
-  return { ...spec, Labels: scheduleLabel in Labels ? { ...Labels, [suspendScheduleLabel]: "true" } : Labels };
+  return {
+    ...withoutReservedCapacity(spec),
+    Labels: scheduleLabel in Labels ? { ...Labels, [suspendScheduleLabel]: "true" } : Labels,
+  };
+}
+
+/** The reservations of a few previews could leave no capacity for an update or a failover of production. */
+export function reservesCapacity({ TaskTemplate }: ServiceSpec): boolean {
+  const { NanoCPUs = 0, MemoryBytes = 0 } = TaskTemplate.Resources?.Reservations ?? {};
+  return NanoCPUs > 0 || MemoryBytes > 0;
+}
+
+/** Generic resources stay, because a task gets a device such as a GPU only by reserving it. */
+function withoutReservedCapacity(spec: ServiceSpec): ServiceSpec {
+  if (!reservesCapacity(spec)) return spec;
+  const { Resources } = spec.TaskTemplate;
+  const Reservations = omit(Resources?.Reservations ?? {}, ["NanoCPUs", "MemoryBytes"]);
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Resources: { ...Resources, Reservations } } };
 }
 
 /**
