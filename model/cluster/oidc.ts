@@ -69,3 +69,9 @@ export function matchesAuthor(author: string, name: string): boolean {
 export function formatClaims(claims: ClaimRule["claims"]): readonly string[] {
   return Object.entries(claims).map(([name, value]) => `${name}=${value}`);
 }
+
+/** Includes GitHub Enterprise. */
+export function isGithubIssuer(issuer: string): boolean {
+  const { hostname, pathname } = new URL(issuer);
+  return hostname.startsWith("token.actions.") || pathname.startsWith("/_services/token");
+}

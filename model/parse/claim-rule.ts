@@ -1,5 +1,5 @@
 import { invalid } from "../../base/error.ts";
-import type { ClaimRule, OidcProvider } from "../cluster/oidc.ts";
+import { type ClaimRule, isGithubIssuer, type OidcProvider } from "../cluster/oidc.ts";
 
 const claimsMax = 20;
 
@@ -39,12 +39,6 @@ function rejectUnmatchable(issuer: string, { ref }: ClaimRule["claims"]): void {
     throw invalid(`Credential.Issuer: no token has the issuer ${issuer}: remove the last slash`);
   if (isGithubIssuer(issuer) && ref?.startsWith("refs/") === false)
     throw invalid(`Credential.Claims: GitHub's claim ref is a full Git reference: use ref=refs/heads/${ref}`);
-}
-
-/** Includes GitHub Enterprise. */
-export function isGithubIssuer(issuer: string): boolean {
-  const { hostname, pathname } = new URL(issuer);
-  return hostname.startsWith("token.actions.") || pathname.startsWith("/_services/token");
 }
 
 /** Returns the text unchanged, because the `iss` claim is compared exactly. */

@@ -1,7 +1,6 @@
 import { isPreviewScope } from "../../../base/preview.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
-import type { ClaimRule } from "../../../model/cluster/oidc.ts";
-import { isGithubIssuer } from "../../../model/parse/claim-rule.ts";
+import { type ClaimRule, isGithubIssuer } from "../../../model/cluster/oidc.ts";
 
 type PipelineGrant = Pick<Grant, "name" | "role" | "stacks" | "oidc">;
 
