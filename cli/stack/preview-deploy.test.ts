@@ -220,6 +220,18 @@ secrets: { key: { name: !reset null } }`,
     expect((await deploy("--preview pr42")).stderr).toContain(message);
   });
 
+  test("rejects an open route or port only in a preview with production's data", async () => {
+    writePreviewFile("ports: [80]");
+    const { stderr } = await deploy("--preview pr42 --from-backup");
+    expect(stderr).toContain(
+      "pr42.preview.example.com would make the data from --from-backup public: set x-skein.http.allow",
+    );
+    expect(stderr).toContain("port 80 would make");
+    expect(await deploy("--preview pr43")).toMatchObject({ exitCode: 0 });
+    writePreviewFile("x-skein: { http: { host: pr42.preview.example.com, allow: 192.0.2.1 } }");
+    expect((await deploy("--preview pr42 --from-backup")).stderr).toContain("has a volume and backups in stack shop");
+  });
+
   test("warns about a production secret's value only if the caller has access to production", async () => {
     writePreviewFile("", "");
     expect((await deploy("--preview pr1")).stderr).toContain("has the same value as a secret of stack shop");
@@ -288,7 +300,6 @@ test.each([
   ["--expires 1d", "--expires requires --preview"],
   ["--from-backup", "--from-backup requires --preview"],
   ["--preview pr42 --expires 400d", "must be between 1s and 365d"],
-  ["--preview pr42 --from-backup", "no service of the preview has a volume and backups in stack shop"],
 ])("rejects the flags %s", async (flags, message) => {
   expect((await deploy(flags)).stderr).toContain(message);
   expect(getSpec("shop--pr42_db")).toBeUndefined();

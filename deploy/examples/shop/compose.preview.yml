@@ -4,7 +4,9 @@ services:
     deploy:
       replicas: 1
     x-skein:
-      http: { host: "${SKEIN_PREVIEW}.preview.${SHOP_HOST}" }
+      http:
+        host: "${SKEIN_PREVIEW}.preview.${SHOP_HOST}"
+        allow: "${PREVIEW_ALLOW:-off}"
 
 secrets:
   db_password:

@@ -3,6 +3,8 @@ import { asId } from "../../../base/id.ts";
 import { getPreviewScope, previewFileName } from "../../../base/preview.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { listHostClaims, listRouteReferences } from "../../../model/http/claims.ts";
+import { getRouteLabel } from "../../../model/http/route.ts";
+import { isProtected, listLabeledRoutes } from "../../../model/http/serving-route.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { classifyMount } from "../../../model/service/mount-kind.ts";
@@ -77,6 +79,7 @@ export function listServiceProblems(subject: Subject, spec: ServiceSpec): readon
     ...(spec.TaskTemplate.ContainerSpec.Mounts ?? []).flatMap(
       (mount) => findMountProblem(stack, spec.Name, mount) ?? [],
     ),
+    ...(subject.preview.parentData === undefined ? [] : listExposureProblems(spec)),
     ...listReferenceProblems(subject, spec),
     ...listPrivilegeProblems(subject, spec),
   ];
@@ -98,6 +101,21 @@ function listHostProblems({ view, stack, preview }: Subject, spec: ServiceSpec):
     const isTaken = view.find("service", "host", host).some((other) => getStackName(other.spec.Labels) !== stack);
     return isTaken ? `host ${host} belongs to another stack: change ${key}, or choose another preview name` : [];
   });
+}
+
+/** A preview runs unreviewed code under a guessable name, so it must not serve production's data to everyone. */
+function listExposureProblems(spec: ServiceSpec): readonly string[] {
+  const cause = "would make the data from --from-backup public";
+  const openRoutes = listLabeledRoutes(spec.Labels).filter((route) => !isProtected(route));
+  return [
+    ...openRoutes.map(({ route: { name, hosts } }) => {
+      const key = getRouteLabel(name, "allow").replace("skein.", "x-skein.");
+      return `the route for ${hosts[0]} ${cause}: set ${key} to your IP address, or add "auth" or "forward-auth"`;
+    }),
+    ...(spec.EndpointSpec?.Ports ?? []).map(
+      ({ TargetPort }) => `port ${TargetPort} ${cause}: set "ports: !reset []", and use "skein port-forward"`,
+    ),
+  ];
 }
 
 function findMountProblem(stack: string, serviceName: string, mount: Mount): string | undefined {
