@@ -48,11 +48,18 @@ export function buildWebhookRequest(
   }
 }
 
+const drillPrefix = "[Restored cluster, possibly a drill] ";
+
 /** A drill has the webhooks of the real cluster, so its alerts must not look like the alerts of that cluster. */
 export function labelDrillProblems(view: Pick<View, "cluster">, problems: readonly Problem[]): readonly Problem[] {
+  return problems.map((problem) => labelForDrill(view, problem));
+}
+
+/** Also applies to a problem that the real cluster had reported before the backup. */
+export function labelForDrill<Item extends { readonly title: string }>(view: Pick<View, "cluster">, item: Item): Item {
   const cluster = view.cluster();
-  if (cluster === undefined || !mayBeDrill(cluster)) return problems;
-  return problems.map((problem) => ({ ...problem, title: `[Restored cluster, possibly a drill] ${problem.title}` }));
+  if (cluster === undefined || !mayBeDrill(cluster) || item.title.startsWith(drillPrefix)) return item;
+  return { ...item, title: `${drillPrefix}${item.title}` };
 }
 
 function formatLines(message: AlertMessage): readonly string[] {

@@ -70,6 +70,16 @@ test("sends one alert when a problem starts and one when it is resolved", async 
   expect(texts()).toEqual([expect.stringMatching(/^Resolved after \d+ min: Node w1 is down$/)]);
 });
 
+test("marks the resolution of the real cluster's alert in a drill", async () => {
+  manager.put("node", lost());
+  await watch(new AlertNotifier(port), 60);
+  expect(texts()).toContain("Node w1 is down");
+  manager.put("cluster", { ...sample.cluster(), restoredAt: now });
+  manager.put("node", sample.node("n1", "w1"));
+  await watch(new AlertNotifier(port), 90);
+  expect(texts()).toContainEqual(expect.stringMatching(/^Resolved.*: \[Restored cluster, possibly a drill\] Node w1/));
+});
+
 test("sends no alert for a problem that is resolved within 30 seconds", async () => {
   const alerts = new AlertNotifier(port);
   await watch(alerts, 10);

@@ -12,7 +12,7 @@ import { findPreview } from "../../../../model/stack/preview.ts";
 import { isAwaitingTasks } from "../../../api/overview/task-problem.ts";
 import type { Controller, Job } from "../../../io/controller/controller.ts";
 import type { FeaturePort, Notice } from "../../feature.ts";
-import { type AlertMessage, buildWebhookRequest, type WebhookRequest } from "../alert-message.ts";
+import { type AlertMessage, buildWebhookRequest, labelForDrill, type WebhookRequest } from "../alert-message.ts";
 import { ProblemHistory } from "../problem-history.ts";
 
 export interface AlertsPort extends Pick<FeaturePort, "findProblems" | "findNotices"> {
@@ -84,7 +84,7 @@ export class AlertNotifier implements Job {
       for (const notice of update.notices.filter(
         ({ id, at }) => at >= alert.meta.createdAt && !notices?.includes(id),
       )) {
-        await send({ kind: "notice", notice });
+        await send({ kind: "notice", notice: labelForDrill(this.#port.view(), notice) });
         notices = [...(notices ?? []).filter((sent) => update.notices.some(({ id }) => id === sent)), notice.id];
       }
       for (const problem of this.#history.listDue(alert.told, update.sentToAny)) {
@@ -99,7 +99,8 @@ export class AlertNotifier implements Job {
         const endedAt = this.#history.getEnd(problem);
         if (endedAt === undefined) continue;
         const isDurationKnown = getTimeIfClockWasBehind(this.#port.view().cluster(), problem.since) === problem.since;
-        await send({ kind: "ends", problem, ...(isDurationKnown && { now: endedAt }) });
+        const ended = labelForDrill(this.#port.view(), problem);
+        await send({ kind: "ends", problem: ended, ...(isDurationKnown && { now: endedAt }) });
         notifiedIds = notifiedIds.filter(({ id }) => id !== problem.id);
       }
       this.#backoffs.delete(alert.id);
