@@ -111,6 +111,24 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
     expect((await cli("audit")).stdout).toContain("volume export");
   });
 
+  test("does not copy an unchanged file again after a restart of skeind", async () => {
+    const file = world.path("w1", "db_data", "static");
+    fs.writeFileSync(file, "static");
+    await until("the file to count as settled", async () => Date.now() - fs.statSync(file).ctimeMs > 2_000);
+    for (const _ of ["a", "b"]) await refresh();
+    const storage = world.path("w2", `skein-standby-${getStandby().id}`);
+    const listTimes = () => ["a", "b"].map((name) => fs.statSync(`${storage}/${name}/db_data/static`).ctimeMs);
+    const before = listTimes();
+    const { capturedAt, from } = getStandby();
+    const client = getLeader().queryClientOf(from);
+    await world.node("w1").stop();
+    await world.start("w1");
+    await until("the new session", async () => ![client, undefined].includes(getLeader().queryClientOf(from)));
+    await refresh();
+    expect(getStandby().capturedAt).toBeGreaterThan(capturedAt);
+    expect(listTimes()).toEqual(before);
+  }, 60_000);
+
   test("names the commands that delete a volume which no service mounts", async () => {
     await cli("service", "rm", "db");
     await until("the cleanup", async () => !getStandby() && (await world.runningOn("db")).length === 0);

@@ -1,7 +1,8 @@
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
+import { identifyBoot } from "../../../base/io/identify-boot.ts";
 import type { EngineInfo } from "../engine.ts";
 
 /**
@@ -19,12 +20,4 @@ export async function identifyRun(http: DockerHttp, getInfo: () => Promise<Engin
   if (hasLiveRestore === true) return await identifyBoot();
   const directory = await stat(join(rootDirectory, "tmp")).catch(() => undefined);
   return [bridge?.Id, directory?.ino, directory?.birthtimeMs, await identifyBoot()].join();
-}
-
-/** A host that is itself a container shares the kernel's boot ID, so the start time of its first process is added. */
-async function identifyBoot(): Promise<string> {
-  const read = (path: string): Promise<string> => readFile(path, "utf8").catch(() => "");
-  const [bootId, status] = await Promise.all([read("/proc/sys/kernel/random/boot_id"), read("/proc/1/stat")]);
-  const startTime = status.slice(status.lastIndexOf(")") + 2).split(" ")[19];
-  return [bootId.trim(), startTime].join();
 }

@@ -56,6 +56,11 @@ export function createStandbyFeature(host: FeatureHost): WorkerFeature {
         .catch((error: unknown) => host.log("warn", "failed to unpause a task", { reason: getErrorMessage(error) }));
     },
     seedVolume: (request, signal) => handler.seed(request, signal),
-    stop: () => handler.idle(),
+    stop: () =>
+      handler.stop().catch((error: unknown) =>
+        host.log("warn", "failed to save the file list of a standby copy; the next refresh will read all files", {
+          reason: getErrorMessage(error),
+        }),
+      ),
   };
 }

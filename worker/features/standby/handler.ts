@@ -81,8 +81,9 @@ export class StandbyHandler {
     return this.#runExclusively(request.standbyId, signal, ({ target }) => target.seed(request, signal));
   }
 
-  idle(): Promise<void> {
-    return this.#queue.idle();
+  async stop(): Promise<void> {
+    await this.#queue.idle();
+    for (const { source } of this.#states.values()) await source.suspend();
   }
 
   /** Ends the incoming transfers first. A transfer from a failed source could otherwise block a failover for minutes. */

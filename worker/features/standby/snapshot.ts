@@ -20,6 +20,13 @@ export interface Scan extends Awaited<ReturnType<typeof compareVersions>> {
 /** `isSettled` is true if any later write changes the volume's fingerprint. */
 export type CapturedListing = VolumeListing & { readonly isSettled: boolean };
 
+/** What a `VolumeSnapshot` needs to continue in the next process. */
+export interface SnapshotState {
+  readonly copiedVersions: Int32Array;
+  readonly needsFullComparison: boolean;
+  readonly canClone: boolean;
+}
+
 /** rsync's comparison of a whole volume lists both directories, and reads the attributes of each entry. */
 const listingsPerComparison = 3;
 
@@ -45,6 +52,17 @@ export class VolumeSnapshot {
   constructor(clock: Pick<Clock, "monotonic">, probe = tryClone) {
     this.#probe = probe;
     this.#clock = clock;
+  }
+
+  getState(): SnapshotState {
+    const copiedVersions = this.#copiedVersions.encode();
+    return { copiedVersions, needsFullComparison: this.#needsFullComparison, canClone: this.#canClone };
+  }
+
+  setState({ copiedVersions, needsFullComparison, canClone }: SnapshotState): void {
+    this.#copiedVersions = VersionSet.decode(copiedVersions);
+    this.#needsFullComparison = needsFullComparison;
+    this.#canClone = canClone;
   }
 
   async scan(volume: VolumeDirectory, signal: AbortSignal, onListed?: ChangeOptions["onListed"]): Promise<Scan> {

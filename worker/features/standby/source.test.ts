@@ -1,6 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { deserialize, serialize } from "node:v8";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { realClock } from "../../../base/io/real.ts";
 import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { toContainerStatus } from "../../engine/docker/responses.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
@@ -35,7 +37,8 @@ async function createSource(states: readonly (typeof healthy)[]) {
   });
   const store = { paused: new Set<string>(), save: async () => undefined };
   const host = { engine, clock: { monotonic: () => minutes * 60_000 }, isRestoringVolume: () => false };
-  return { engine, source: new StandbySource(host, new PauseLeases(engine, store, { purpose: "", limitHint: "" })) };
+  const restart = () => new StandbySource(host, new PauseLeases(engine, store, { purpose: "", limitHint: "" }));
+  return { engine, root, source: restart(), restart };
 }
 
 describe.runIf(hasMountNamespaces)("a refresh", () => {
@@ -82,5 +85,53 @@ describe.runIf(hasMountNamespaces)("a refresh", () => {
   ])("fails with the cause when the health stays %j", async (state, message) => {
     const { source } = await createSource([state]);
     await expect(source.stage(operation, signal)).rejects.toThrow(message);
+  });
+});
+
+describe.runIf(hasMountNamespaces)("the first refresh after a restart", () => {
+  async function refresh(source: StandbySource): Promise<void> {
+    await source.stage(operation, signal);
+    expect((await source.capture(operation, signal)).error).toBe("");
+  }
+
+  async function stopAfterRefresh() {
+    const { root, source, restart } = await createSource([healthy]);
+    // Makes all files count as settled.
+    const now = vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 60_000);
+    await refresh(source).finally(() => now.mockRestore());
+    await source.suspend();
+    const [copy, file] = ["data/rows", ".versions-1"].map((path) => `${root}/skein-standby-s1/_data/${path}`);
+    const { ctimeMs } = statSync(copy);
+    return { volume: `${root}/data/_data`, copy, file, restart, wasCopied: () => statSync(copy).ctimeMs !== ctimeMs };
+  }
+
+  function editFile(file: string, fields: object): void {
+    writeFileSync(file, serialize({ ...deserialize(readFileSync(file)), ...fields }));
+  }
+
+  test("copies a file that changed while skeind was stopped", async () => {
+    const { volume, copy, restart } = await stopAfterRefresh();
+    writeFileSync(`${volume}/rows`, "ROWS");
+    await refresh(restart());
+    expect(readFileSync(copy, "utf8")).toBe("ROWS");
+  });
+
+  test("skips an unchanged file, unless the previous process has crashed", async () => {
+    const { restart, wasCopied } = await stopAfterRefresh();
+    await refresh(restart());
+    expect(wasCopied()).toBe(false);
+    await refresh(restart());
+    expect(wasCopied()).toBe(true);
+  });
+
+  test.each([
+    ["the host has rebooted", (file: string) => editFile(file, { boot: "other" })],
+    ["the snapshot was written to later", (file: string) => editFile(file, { savedAt: Date.now() - 3_600_000 })],
+    ["the saved versions are incomplete", (file: string) => truncateSync(file, 100)],
+  ])("copies an unchanged file if %s", async (_, change) => {
+    const { file, restart, wasCopied } = await stopAfterRefresh();
+    change(file);
+    await refresh(restart());
+    expect(wasCopied()).toBe(true);
   });
 });

@@ -12,14 +12,15 @@ import { inspectContent } from "../../engine/volumes/directory.ts";
 import type { FeatureHost } from "../../io/feature.ts";
 import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
 import { waitForHealthChecks } from "../../io/volumes/health-gate.ts";
-import { getSubdirectory, requireLocalVolume } from "../../io/volumes/local-directory.ts";
+import { getSubdirectory, requireLocalVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { OriginCollector, readEntries } from "../../io/volumes/origin.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { advanceRefreshCounts } from "../../io/volumes/refresh-counts.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
-import type { VersionSet } from "../../io/volumes/version-set.ts";
+import { VersionSet } from "../../io/volumes/version-set.ts";
 import { label } from "../../naming.ts";
 import type { SnapshotPaths } from "./patch-files.ts";
+import { saveVersions, takeVersions } from "./saved-versions.ts";
 import { type CapturedListing, type Scan, VolumeSnapshot } from "./snapshot.ts";
 import { createStorage, findStorage, isDiskFullError, requireSpace, requireStorage } from "./storage.ts";
 
@@ -39,12 +40,14 @@ type NamedPaths = SnapshotPaths & { readonly name: string };
 /** The first rehearsal also fills the snapshot and the page cache, so only a later one can show that a pause is too long. */
 const maxRehearsals = 3;
 
-/** The source's side of one standby. After a restart of skeind, the next refresh compares all files by content. */
+/** The source's side of one standby. After a crash or a reboot, the next refresh compares all files by content. */
 export class StandbySource {
   readonly #host: SourceHost;
   readonly #leases: PauseLeases;
   readonly #snapshots = new Map<string, VolumeSnapshot>();
   #capture: Capture | undefined;
+  /** Set once this process has used the storage. */
+  #storage: VolumeDirectory | undefined;
   /** For the last two captures that were sent, the versions of the snapshot's files in each volume. */
   readonly #sentVersions = new Map<string, readonly VersionSet[]>();
 
@@ -57,10 +60,11 @@ export class StandbySource {
     const { id, names, serviceId, maxPauseMs, isLive = false } = operation;
     const { engine } = this.#host;
     const { running } = await this.#listWriters(names, serviceId);
-    if ((await findStorage(engine, id)) === undefined) {
+    const existing = await findStorage(engine, id);
+    if (existing === undefined) {
       this.#snapshots.clear();
       this.#capture = undefined;
-    }
+    } else await this.#resume(existing, signal);
     const volumes = [];
     for (const [index, name] of names.entries()) {
       const volume = await requireLocalVolume(engine, name, { needsData: true });
@@ -95,6 +99,7 @@ export class StandbySource {
     this.#capture = undefined;
     try {
       const storage = await createStorage(engine, id);
+      this.#storage = storage;
       const totalBytes = report.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0);
       await requireSpace(storage, totalBytes, signal);
       const all = volumes.map(({ name, directory: volume, scan }) => {
@@ -138,6 +143,7 @@ export class StandbySource {
     const { engine, clock } = this.#host;
     this.#capture = undefined;
     const storage = await createStorage(engine, id);
+    await this.#resume(storage, signal);
     const volumes = await Promise.all(
       names.map(async (name) => {
         const { directory: volume } = await requireLocalVolume(engine, name, { needsData: true });
@@ -229,6 +235,29 @@ export class StandbySource {
     for (const oldId of [...this.#sentVersions.keys()].slice(0, -2)) this.#sentVersions.delete(oldId);
     for (const name of names) await this.#getSnapshot(name).releaseBusyFiles(getSubdirectory(storage, name), signal);
     return null;
+  }
+
+  /** Saves the file versions for the next process. No other call may be running. */
+  async suspend(): Promise<void> {
+    const storage = this.#storage;
+    if (storage === undefined) return;
+    const snapshots = [...this.#snapshots].map(([name, snapshot]) => [name, snapshot.getState()] as const);
+    const sentVersions = [...this.#sentVersions].map(([id, sets]) => [id, sets.map((set) => set.encode())] as const);
+    this.#storage = undefined;
+    await saveVersions(storage, { snapshots, sentVersions });
+  }
+
+  /** Must precede any write to the snapshot. */
+  async #resume(storage: VolumeDirectory, signal: AbortSignal): Promise<void> {
+    if (this.#storage !== undefined) return;
+    const { snapshots = [], sentVersions = [] } = (await takeVersions(storage, signal)) ?? {};
+    this.#storage = storage;
+    for (const [name, state] of snapshots) this.#getSnapshot(name).setState(state);
+    for (const [id, tables] of sentVersions)
+      this.#sentVersions.set(
+        id,
+        tables.map((words) => VersionSet.decode(words)),
+      );
   }
 
   /** Returns true if it had to wait. The writers may then have changed. */

@@ -10,6 +10,20 @@ export class VersionSet {
   #words = new Int32Array(2 * initialSlots);
   #size = 0;
 
+  static decode(words: Int32Array): VersionSet {
+    const set = new VersionSet();
+    set.#words = words.slice();
+    for (let index = 0; index < words.length; index += 2) if (words[index] !== 0) set.#size += 1;
+    // A search ends only at a free slot.
+    if (!Number.isInteger(Math.log2(words.length)) || 2 * set.#size > maxLoad * words.length)
+      throw new Error("invalid table of file versions");
+    return set;
+  }
+
+  encode(): Int32Array {
+    return this.#words;
+  }
+
   get size(): number {
     return this.#size;
   }
