@@ -14,3 +14,10 @@ test("announces a long pause until it has become short, or the user has set a li
   expect(warn([88_000, 100])).toEqual([]);
   expect(warn([88_000], "skein.backup.max-downtime=2m")).toEqual([]);
 });
+
+test("warns about a live backup only if it has a database's files", () => {
+  const [live, database] = ["skein.backup.mode=live", "volume=pg:/var/lib/postgresql/data"];
+  expect(warn([], live, database)).toEqual([expect.stringContaining("may not start from a live backup")]);
+  expect(warn([], live, database, "skein.backup.volumes=data")).toEqual([]);
+  expect(warn([], database)).toEqual([]);
+});

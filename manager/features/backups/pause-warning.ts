@@ -4,12 +4,34 @@ import type { BackupRun } from "../../../model/backup/run.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { backupLabel, getBackupPolicy } from "../../../model/labels/features/backups.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isDatabaseDirectory } from "../../volume/writers.ts";
 
 /** Clients commonly time out after this long. */
 const longPauseMs = 30_000;
 
-/** Announces the pause of the next backup if the last one was long, unless the user has chosen a limit. */
+/** Warns about backups that pause the task for long, or that copy a database without a pause. */
 export function listPauseWarnings(
+  view: Pick<View, "backupRuns">,
+  spec: ServiceSpec,
+  id: ServiceId | undefined,
+): readonly string[] {
+  return [...describeLongPause(view, spec, id), ...describeMissingPause(spec)];
+}
+
+function describeMissingPause(spec: ServiceSpec): readonly string[] {
+  const policy = getBackupPolicy(spec);
+  if (policy?.mode !== "live" || policy.command !== undefined) return [];
+  const mount = spec.TaskTemplate.ContainerSpec.Mounts?.find(
+    (each) => policy.sources.includes(each.Source ?? "") && isDatabaseDirectory(spec, each),
+  );
+  if (mount === undefined) return [];
+  return [
+    `service ${spec.Name} has a database in ${mount.Target}, which may not start from a live backup: remove ${backupLabel.mode}=live, or back up a dump with ${backupLabel.command}`,
+  ];
+}
+
+/** Announces the pause of the next backup if the last one was long, unless the user has chosen a limit. */
+function describeLongPause(
   view: Pick<View, "backupRuns">,
   spec: ServiceSpec,
   id: ServiceId | undefined,
