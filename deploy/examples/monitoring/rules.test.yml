@@ -18,6 +18,11 @@ tests:
       - { series: 'skein_node_locked{instance="m3"}', values: 0x60 }
       - { series: 'skein_service_tasks_running{service="web"}', values: 2x60 }
       - { series: 'skein_service_tasks_desired{service="web"}', values: 2x60 }
+      # A weekly backup, and a standby copy that is being made. The clock of these tests starts at 0.
+      - { series: 'skein_backup_last_success_timestamp_seconds{service="db"}', values: -500000x60 }
+      - { series: 'skein_backup_overdue{service="db"}', values: 0x60 }
+      - { series: 'skein_standby_age_seconds{service="db"}', values: -1x60 }
+      - { series: 'skein_standby_degraded{service="db"}', values: 0x60 }
       # A canary that waits, and a manual rollback.
       - { series: 'skein_service_update_state{service="web", state="paused"}', values: 1x60 }
       - { series: 'skein_service_update_failed{service="web"}', values: 0x60 }
@@ -54,6 +59,10 @@ tests:
       - { series: 'skein_service_tasks_running{service="web"}', values: 1x1500 }
       - { series: 'skein_service_tasks_desired{service="web"}', values: 2x1500 }
       - { series: 'skein_service_update_failed{service="web"}', values: 1x1500 }
+      - { series: 'skein_backup_overdue{service="db"}', values: 1x1500 }
+      - { series: 'skein_backup_failed{service="db"}', values: 1x1500 }
+      - { series: 'skein_backup_verify_failed{service="files"}', values: 1x1500 }
+      - { series: 'skein_standby_degraded{service="db"}', values: 1x1500 }
       - { series: 'skein_job_last_run{service="dump", outcome="missed"}', values: 1x1500 }
       - { series: 'skein_task_oom_kills_total{service="web", task="web.1", node="w1"}', values: 0+1x1500 }
       - { series: 'skein_certificate_expiry_timestamp_seconds{service="web"}', values: 600000x1500 }
@@ -85,6 +94,9 @@ tests:
           - { labels: '{alertname="DiskExhausted"}', value: 1 }
           - { labels: '{alertname="NodeCondition"}', value: 1 }
           - { labels: '{alertname="RaftDiskFull"}', value: 1 }
+          - { labels: '{alertname="BackupTooOld"}', value: 1 }
+          - { labels: '{alertname="BackupFailed"}', value: 2 }
+          - { labels: '{alertname="StandbyDegraded"}', value: 1 }
           - { labels: '{alertname="MemoryFull"}', value: 1 }
           - { labels: '{alertname="CertificateExpiresSoon"}', value: 1 }
           - { labels: '{alertname="CertificateOrderFailed"}', value: 1 }

@@ -173,11 +173,24 @@ groups:
           summary: "Manager {{ $labels.instance }} has no disk space left for the Raft log"
           remedy: "Run df -h /var/lib/skein on {{ $labels.instance }}"
       - alert: BackupTooOld
-        expr: time() - skein_backup_last_success_timestamp_seconds > 2 * 86400
+        expr: skein_backup_overdue == 1
         labels: { severity: warning }
         annotations:
-          summary: 'No good backup of {{ or $labels.service "the cluster state" }} in the last two days'
+          summary: 'There is no recent backup of {{ or $labels.service "the cluster state" }}'
           remedy: "Run skein backup runs to see why backups fail"
+      - alert: BackupFailed
+        expr: skein_backup_failed == 1 or skein_backup_verify_failed == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'The last backup or verification of {{ or $labels.service "the cluster state" }} failed'
+          remedy: skein backup runs
+      - alert: StandbyDegraded
+        expr: skein_standby_degraded == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The standby copy of {{ $labels.service }}.{{ $labels.slot }} is missing, outdated or unusable"
+          remedy: "skein service explain {{ $labels.service }}"
       - alert: MemoryFull
         expr: >-
           max by (node) (skein_machine_memory_bytes)

@@ -2,16 +2,18 @@ import { type BackupSchedule, getOldestReplicaTime, getScheduleId } from "../../
 import type { ReadBackend } from "../../../api/backend.ts";
 import { formatLabel, type MetricFamily, renderFamilies } from "../../../api/metrics/text-format.ts";
 import { listVisibleServices } from "../../../api/rows.ts";
+import { findClusterBackupProblems, findServiceBackupProblems } from "../problems.ts";
 
 const hasFailed = ({ slots }: BackupSchedule, kind: "backup" | "verify"): number =>
   Number(Object.values(slots).some(({ failures }) => failures?.[kind] !== undefined));
 
-const families: readonly MetricFamily<BackupSchedule>[] = [
+const families: readonly MetricFamily<BackupSchedule & { readonly isOverdue: boolean }>[] = [
   [
     "last_success_timestamp_seconds",
     "Unix time of the last good backup, or 0 if there is none",
     (schedule) => (getOldestReplicaTime(schedule, "lastGoodAt") ?? 0) / 1_000,
   ],
+  ["overdue", "Whether the last good backup is too old for its schedule", ({ isOverdue }) => Number(isOverdue)],
   ["failed", "Whether the most recent backup failed", (schedule) => hasFailed(schedule, "backup")],
   [
     "last_verified_timestamp_seconds",
@@ -23,18 +25,30 @@ const families: readonly MetricFamily<BackupSchedule>[] = [
 
 /** Renders the backup metrics. The `service` label is empty for backups of the cluster state. */
 export function renderMetrics(manager: ReadBackend): string {
-  const view = manager.view();
+  const [view, now] = [manager.view(), manager.now()];
   const targets = [...view.backupTargets()];
   if (targets.length === 0) return "";
   const subjects = [
-    ...listVisibleServices(view).map(({ id, spec }) => ({ id, name: spec.Name })),
+    ...listVisibleServices(view).map((service) => ({
+      id: service.id,
+      name: service.spec.Name,
+      findProblems: () => findServiceBackupProblems(view, service, now),
+    })),
     // Without a schedule, the age of the last backup would trigger the usual Prometheus alert forever.
-    ...targets.flatMap(({ id, clusterState }) => (clusterState ? { id: getScheduleId(undefined, id), name: "" } : [])),
+    ...targets
+      .filter(({ clusterState }) => clusterState !== undefined)
+      .map((target) => ({
+        id: getScheduleId(undefined, target.id),
+        name: "",
+        findProblems: () => findClusterBackupProblems(view, target, now),
+      })),
   ];
-  const samples = subjects.flatMap(({ id, name }) => {
+  const samples = subjects.flatMap(({ id, name, findProblems }) => {
     const schedule = view.backupSchedule(id);
     if (schedule === undefined) return [];
-    return [{ ...schedule, labels: `${formatLabel("service", name)},${formatLabel("target", schedule.target)}` }];
+    const isOverdue = findProblems().some((problem) => problem.id.startsWith("backup-age/"));
+    const labels = `${formatLabel("service", name)},${formatLabel("target", schedule.target)}`;
+    return [{ ...schedule, isOverdue, labels }];
   });
   return renderFamilies("skein_backup", families, samples);
 }
