@@ -67,6 +67,8 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
     "restic",
     "rsync",
   ],
+  "test/e2e/databases/image.ts": ["postgresql", "sqlite"],
+  "test/e2e/databases/standby-cost.long.ts": ["xfs", "rsync"],
   "test/e2e/databases/two-servers.long.ts": ["Debian mirror", "postgresql", "curl", "restic", "rsync", "haproxy"],
   "test/e2e/databases/patroni/shop.ts": ["Debian mirror", "postgresql", "restic"],
   "test/e2e/ingress/public-address.long.ts": ["knot", "unbound", "keepalived", "curl"],
