@@ -12,6 +12,8 @@ export function describeStandby(status: StandbyStatus): string {
     error !== undefined
       ? `${Target.Hostname} has no usable copy`
       : `the first copy to ${Target.Hostname} is not complete`;
+  // After a failed refresh, the interval is only the time until the next attempt.
+  const isRefreshed = Copy !== undefined && !IsSourceLost && Slowdown === undefined && error === Copy.TaskError;
   const parts = [
     Copy === undefined ? withoutCopy : `the copy on ${Target.Hostname} is ${formatAge(Copy.AgeSeconds * 1_000)} old`,
     ...(Copy?.MissedRestoreAt === undefined ? [] : [`it is from before the restore at ${Copy.MissedRestoreAt}`]),
@@ -20,7 +22,7 @@ export function describeStandby(status: StandbyStatus): string {
           `it cannot be refreshed, because the data on ${Source.Hostname} is ${status.IsVolumeOutdated ? "outdated" : "unavailable"}`,
         ]
       : []),
-    ...(Copy && !IsSourceLost && IntervalSeconds !== undefined && Slowdown === undefined
+    ...(isRefreshed && IntervalSeconds !== undefined
       ? [`refreshed every ${formatAge(IntervalSeconds * 1_000)}${status.IsLive ? " without a pause" : ""}`]
       : []),
     ...(PausedMs > 0 ? [`the last refresh paused the task for ${(PausedMs / 1_000).toFixed(1)}s`] : []),

@@ -3,9 +3,12 @@ import { assertPresent } from "../../../base/assert.ts";
 import { describeStandby } from "../../../client/standby.ts";
 import type { Standby } from "../../../model/volume/standby.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
+import type { ReadBackend } from "../../api/backend.ts";
 import { describeStandbys } from "./api/convert.ts";
+import { renderMetrics } from "./api/metrics.ts";
 import { countFailedPause, getRefreshDelayMs, predictOverrun } from "./schedule.ts";
 import { listSpecWarnings } from "./spec-warnings.ts";
+import { findStandbyProblems } from "./status.ts";
 import { createCluster } from "./test/cluster.ts";
 
 const policy = { intervalMs: 10_000, maxPauseMs: 5_000, maxAgeMs: 600_000, mode: "pause" } as const;
@@ -26,7 +29,7 @@ function report(result: object, labels: Readonly<Record<string, string>> = {}) {
 
 test.each([
   [{ pauseDebtMs: 7_500 }, /lose up to 4 minutes of writes.*every 3m45s instead of every 1m, because pauses/],
-  [{ durationsMs: [900_000, 150_000, 160_000] }, /lose up to 5 minutes of writes.*every 2m30s .*takes that long/],
+  [{ durationsMs: [1_000, 150_000, 160_000] }, /lose up to 5 minutes of writes.*every 2m30s .*takes that long/],
 ])("says everywhere how much a failover loses after %j", (result, pattern) => {
   const text = expect.stringMatching(pattern);
   expect(report(result)).toEqual({ explain: text, alerts: [text], deploy: [text] });
@@ -37,6 +40,41 @@ test.each([{ pauseDebtMs: 5_000 }, { durationsMs: [900_000, 900_000] }, { durati
   "does not report a slightly longer interval, the first copies, or one slow refresh: %j",
   (result) => expect(report(result)).toMatchObject({ alerts: [], deploy: [] }),
 );
+
+test.each([
+  [{}, 90_000, /old; refreshed every (1m|60s)$/],
+  [{}, 240_000, /old; a failover would lose up to 4 minutes of writes, because the next refresh has not finished yet$/],
+  [{ pauseDebtMs: 7_500 }, 420_000, /old; a failover can lose up to 7 minutes of writes; refreshes are less frequent/],
+  [{ error: "no space" }, 90_000, /old; no space$/],
+  [{ error: "no space" }, 240_000, /4 minutes of writes, because the last refresh has failed; no space$/],
+])("states no interval or loss that the copy's age contradicts, with %j after %i ms", (result, ageMs, pattern) => {
+  const cluster = createCluster();
+  const { state, service, leader } = cluster;
+  const capturedAt = leader.now;
+  cluster.refresh({ capturedAt });
+  cluster.refresh({ attemptedAt: capturedAt + 1, ...result });
+  expect(describeStandby(describeStandbys(state, service, capturedAt + ageMs)[0])).toMatch(pattern);
+});
+
+test("raises the level of the alert about a slow copy when the copy is too old or no longer refreshed", () => {
+  const cluster = createCluster();
+  const { state, service, leader } = cluster;
+  const listLevels = (afterMs: number) =>
+    findStandbyProblems(state, service, leader.now + afterMs).map(({ level }) => level);
+  cluster.refresh({ capturedAt: leader.now, pauseDebtMs: 7_500 });
+  expect([listLevels(0), listLevels(601_000)]).toEqual([["warning"], ["error"]]);
+  cluster.refresh({ attemptedAt: leader.now + 1, error: "overrun", overrun: countFailedPause(policy, failed) });
+  expect(listLevels(0)).toEqual(["error"]);
+});
+
+test("exports whether an alert about the copy is due", () => {
+  const cluster = createCluster();
+  cluster.refresh();
+  const render = (afterMs: number) =>
+    renderMetrics({ view: () => cluster.state, now: () => cluster.leader.now + afterMs } as unknown as ReadBackend);
+  expect(render(0)).toContain('skein_standby_degraded{service="db",slot="1"} 0');
+  expect(render(601_000)).toContain('skein_standby_degraded{service="db",slot="1"} 1');
+});
 
 test("postpones each pause that follows a failed pause for longer, until the user changes the policy", () => {
   let standby = failed;

@@ -1,3 +1,4 @@
+import type { Instant } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { StandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
@@ -84,34 +85,52 @@ export function getPauseDebtMs(previous: Standby, { attemptedAt, pausedMs }: Ref
 
 /** One slow refresh does not count, and neither do the first two, each of which fills a generation. */
 export function getUsualDurationMs({ durationsMs = [] }: Standby): number {
-  return durationsMs.length < 3 ? 0 : Math.min(...durationsMs);
+  return durationsMs.length < 3 ? 0 : Math.min(...durationsMs.slice(-2));
 }
 
 export interface Slowdown {
-  readonly intervalMs: number;
-  /** The copy's age just before the next refresh replaces it. */
+  /** The copy's age just before the next refresh replaces it, or its age now if that is greater. */
   readonly maxLossMs: number;
   readonly description: string;
 }
 
-/** Returns undefined unless the refreshes succeed, but much less often than the policy requests. */
-export function findSlowdown(policy: StandbyPolicy, standby: Standby): Slowdown | undefined {
+function isMuchLonger(ms: number, intervalMs: number): boolean {
+  return ms >= Math.max(intervalMs * longInterval.factor, intervalMs + longInterval.ms);
+}
+
+function formatMinutes(ms: number): string {
+  const minutes = Math.ceil(ms / 60_000);
+  return `${minutes} minute${minutes === 1 ? "" : "s"}`;
+}
+
+/**
+ * Returns undefined unless the refreshes succeed, but much less often than the policy requests. The loss is at least
+ * `ageMs`.
+ */
+export function findSlowdown(policy: StandbyPolicy, standby: Standby, ageMs = 0): Slowdown | undefined {
   if (standby.capturedAt === undefined || hasFailedToCopy(standby)) return undefined;
   const [pauseDelayMs, durationMs] = [getPauseDelayMs(policy, standby), getUsualDurationMs(standby)];
   const intervalMs = Math.max(pauseDelayMs, durationMs);
-  if (intervalMs < Math.max(policy.intervalMs * longInterval.factor, policy.intervalMs + longInterval.ms))
-    return undefined;
-  const maxLossMs = intervalMs + durationMs;
-  const minutes = Math.ceil(maxLossMs / 60_000);
-  const loss = `a failover can lose up to ${minutes} minute${minutes === 1 ? "" : "s"} of writes`;
+  if (!isMuchLonger(intervalMs, policy.intervalMs)) return undefined;
+  const maxLossMs = Math.max(intervalMs + durationMs, ageMs);
+  const loss = `a failover can lose up to ${formatMinutes(maxLossMs)} of writes`;
   const cause =
     pauseDelayMs >= durationMs
       ? "because pauses may take only 2% of the time: store Docker's volumes on XFS or btrfs, run the database as members that replicate, or raise skein.standby"
       : "because each refresh takes that long: use faster disks or a faster network, or raise skein.standby";
   const intervals = `every ${formatWaitTime(intervalMs)} instead of every ${formatWaitTime(policy.intervalMs)}`;
+  return { maxLossMs, description: `${loss}; refreshes are less frequent than requested, ${intervals}, ${cause}` };
+}
+
+/** Like `findSlowdown`, but also reports a single refresh that is late or has failed, which alerts only at `max-age`. */
+export function findLag(policy: StandbyPolicy, standby: Standby, now: Instant): Slowdown | undefined {
+  const ageMs = now - (standby.capturedAt ?? now);
+  const slowdown = findSlowdown(policy, standby, ageMs);
+  const usualMs = Math.max(policy.intervalMs, getUsualDurationMs(standby));
+  if (slowdown !== undefined || !isMuchLonger(ageMs, usualMs)) return slowdown;
+  const cause = hasFailedToCopy(standby) ? "the last refresh has failed" : "the next refresh has not finished yet";
   return {
-    intervalMs,
-    maxLossMs,
-    description: `${loss}; refreshes are less frequent than requested, ${intervals}, ${cause}`,
+    maxLossMs: ageMs,
+    description: `a failover would lose up to ${formatMinutes(ageMs)} of writes, because ${cause}`,
   };
 }

@@ -143,7 +143,8 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     return [
       {
         id: `standby/${id}/${source.slot}`,
-        level: "warning",
+        // A webhook that has received the warning about a slowdown is notified again only if the level changes.
+        level: overrun !== undefined || (copy !== undefined && now >= staleAt) ? "error" : "warning",
         about,
         title: copy === undefined ? `${replica} has no standby copy` : `The standby copy of ${replica} ${state}`,
         cause: error ?? note ?? "a refresh has not finished yet, or is waiting for a node or another operation",

@@ -272,3 +272,19 @@ test("sends no alert about a preview, but does for an ordinary stack with a simi
   );
   expect(titles.join()).not.toContain("shop--pr1");
 });
+
+test("does not resolve the alert about a standby copy until a refresh has succeeded", async () => {
+  const about = { kind: "service", id: "db", name: "db" };
+  const problems = [{ id: "standby/db/1", level: "warning", about, title: "Slow copy", cause: "", since: now }];
+  const alerts = new AlertNotifier({ ...port, findProblems: () => problems });
+  const standby = { id: "s1", serviceId: "db", slot: 1, volumes: ["data"], from: "n1", wantedSince: 0 };
+  await watch(alerts, 60);
+  expect(texts().at(-1)).toBe("Slow copy");
+  problems.pop();
+  manager.put("standby", { ...standby, error: "the pause would be too long" });
+  await watch(alerts, 60);
+  expect(texts()).toEqual([]);
+  manager.put("standby", standby);
+  await watch(alerts, 60);
+  expect(texts()).toEqual([expect.stringContaining("Resolved")]);
+});

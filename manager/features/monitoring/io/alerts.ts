@@ -131,9 +131,24 @@ export class AlertNotifier implements Job {
   }
 }
 
-/** Whether a problem is over. A problem also disappears when its node goes down, or while the next task is starting. */
+/**
+ * Whether a problem is over. A problem also disappears when its node goes down, while the next task is starting, and
+ * between a failed refresh of a standby copy and its `max-age`.
+ */
 function hasEnded(view: View, currentIds: ReadonlySet<string>, { id, nodeId }: NotifiedProblem): boolean {
-  return !currentIds.has(id) && !currentIds.has(`node-down/${nodeId}`) && !isAwaitingTasks(view, id);
+  return (
+    !currentIds.has(id) &&
+    !currentIds.has(`node-down/${nodeId}`) &&
+    !isAwaitingTasks(view, id) &&
+    !isAwaitingRefresh(view, id)
+  );
+}
+
+function isAwaitingRefresh(view: View, problemId: string): boolean {
+  return [...view.standbys()].some(
+    ({ serviceId, slot, error, retiredAt }) =>
+      problemId === `standby/${serviceId}/${slot}` && error !== undefined && retiredAt === undefined,
+  );
 }
 
 /** A preview sends no alerts. The dashboard still shows its problems. */

@@ -13,7 +13,7 @@ import { findSharingProblem } from "../../../volume/sharing-services.ts";
 import { findStartProblem } from "../failover.ts";
 import { describeLostWrites } from "../lost-writes.ts";
 import { type FailoverPlan, getNodeName, isSourceLost, listSelectableCopies, type Source } from "../replica.ts";
-import { findSlowdown, getRefreshDelayMs, getUsualDurationMs } from "../schedule.ts";
+import { findLag, getRefreshDelayMs, getUsualDurationMs } from "../schedule.ts";
 import { listReplicaStates, type ReplicaState } from "../status.ts";
 import { describeOmittedData } from "../wiped-volumes.ts";
 
@@ -36,7 +36,7 @@ type DescribedState = Omit<ReplicaState, "isBlocked"> & { readonly obstacle: str
 function convertState(view: View, service: Service, state: DescribedState, now: Instant): StandbyStatus {
   const { source, active, copy, error, obstacle } = state;
   const policy = getStandbyPolicy(service.spec);
-  const slowdown = policy && active && !isSourceLost(view, source) ? findSlowdown(policy, active) : undefined;
+  const slowdown = policy && active && !isSourceLost(view, source) ? findLag(policy, active, now) : undefined;
   const to = (copy ?? active)?.to;
   const lostWrites = describeLostWrites(view, service, source.slot);
   const kept = listKeptCopies(view, service, source);
