@@ -281,10 +281,13 @@ test("does not resolve the alert about a standby copy until a refresh has succee
   await watch(alerts, 60);
   expect(texts().at(-1)).toBe("Slow copy");
   problems.pop();
-  manager.put("standby", { ...standby, error: "the pause would be too long" });
-  await watch(alerts, 60);
-  expect(texts()).toEqual([]);
-  manager.put("standby", standby);
+  // A move replaces the standby with one that has no copy yet.
+  for (const fields of [{ capturedAt: 0, error: "the pause would be too long" }, {}]) {
+    manager.put("standby", { ...standby, ...fields });
+    await watch(alerts, 60);
+    expect(texts()).toEqual([]);
+  }
+  manager.put("standby", { ...standby, capturedAt: now });
   await watch(alerts, 60);
   expect(texts()).toEqual([expect.stringContaining("Resolved")]);
 });

@@ -133,7 +133,7 @@ export class AlertNotifier implements Job {
 
 /**
  * Whether a problem is over. A problem also disappears when its node goes down, while the next task is starting, and
- * between a failed refresh of a standby copy and its `max-age`.
+ * while a standby copy that is not yet too old waits for a successful refresh.
  */
 function hasEnded(view: View, currentIds: ReadonlySet<string>, { id, nodeId }: NotifiedProblem): boolean {
   return (
@@ -146,8 +146,10 @@ function hasEnded(view: View, currentIds: ReadonlySet<string>, { id, nodeId }: N
 
 function isAwaitingRefresh(view: View, problemId: string): boolean {
   return [...view.standbys()].some(
-    ({ serviceId, slot, error, retiredAt }) =>
-      problemId === `standby/${serviceId}/${slot}` && error !== undefined && retiredAt === undefined,
+    ({ serviceId, slot, error, capturedAt, retiredAt }) =>
+      problemId === `standby/${serviceId}/${slot}` &&
+      retiredAt === undefined &&
+      (error !== undefined || capturedAt === undefined),
   );
 }
 
