@@ -27,6 +27,8 @@ test("serves current cluster metrics on the leader only", async () => {
   const web = sample.service("web", sample.spec("web", { Mode: { Replicated: { Replicas: 3 } } }));
   fake.put("service", { ...web, updateStatus: { state: "paused", startedAt: 0, message: "" } });
   fake.put("task", sample.task("t1", web));
+  const error = "task: non-zero exit (137): out of memory";
+  fake.put("task", sample.task("t0", web, { status: { state: "failed", timestamp: 9_000, message: "", error } }));
   const canary = sample.service("canary", sample.spec("canary", { Labels: { "com.docker.stack.namespace": "shop" } }));
   fake.put("service", {
     ...canary,
@@ -77,6 +79,7 @@ test("serves current cluster metrics on the leader only", async () => {
     'skein_service_update_failed{service="web"} 1',
     'skein_service_update_failed{service="canary"} 0',
     'skein_service_automatic_rollback_timestamp_seconds{service="canary"} 5',
+    'skein_service_oom_exit_timestamp_seconds{service="web"} 9',
     'skein_stack_last_failure_timestamp_seconds{stack="shop"} 7',
   ]) {
     expect(led.text.split("\n")).toContain(line);

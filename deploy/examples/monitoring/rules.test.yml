@@ -144,6 +144,16 @@ tests:
         exp_samples: [{ labels: '{alertname="RolledBack"}', value: 1 }]
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 90m, exp_samples: [] }
 
+  - name: fires for 15 minutes after a task has exited for lack of memory
+    interval: 1m
+    input_series:
+      - { series: 'skein_service_oom_exit_timestamp_seconds{service="web"}', values: 0x30 }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="OutOfMemory"}', value: 1 }]
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 25m, exp_samples: [] }
+
   - name: fires for an hour after a failed deploy
     interval: 1m
     input_series:

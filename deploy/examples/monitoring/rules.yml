@@ -100,7 +100,9 @@ groups:
           summary: "The last run of job {{ $labels.service }} did not succeed (outcome: {{ $labels.outcome }})"
           remedy: "skein service logs {{ $labels.service }}"
       - alert: OutOfMemory
-        expr: sum by (service) (increase(skein_task_oom_kills_total[15m])) > 0
+        expr: >-
+          sum by (service) (increase(skein_task_oom_kills_total[15m])) > 0
+          or time() - max by (service) (skein_service_oom_exit_timestamp_seconds) < 900
         labels: { severity: warning }
         annotations:
           summary: "Service {{ $labels.service }} reached its memory limit and had processes OOM-killed"

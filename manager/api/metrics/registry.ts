@@ -10,6 +10,7 @@ import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { getReportedUpdateState } from "../../../model/release/hold.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
+import { isOutOfMemoryError } from "../../../model/task/out-of-memory.ts";
 import { taskStates } from "../../../model/task/task.ts";
 import { features } from "../../features/registry.ts";
 import type { ManagerBackend, NodeBackend } from "../backend.ts";
@@ -64,6 +65,11 @@ export class Metrics {
     rolledBack: this.#gauge(
       "skein_service_automatic_rollback_timestamp_seconds",
       "Unix time at which the last update failed and was rolled back",
+      ["service"],
+    ),
+    outOfMemory: this.#gauge(
+      "skein_service_oom_exit_timestamp_seconds",
+      "Unix time at which a task last exited because it was out of memory",
       ["service"],
     ),
     stackFailure: this.#gauge(
@@ -153,7 +159,7 @@ export class Metrics {
   }
 
   #readService(view: View, service: Service): void {
-    const { running, desired, update, updateFailed, rolledBack, run } = this.#gauges;
+    const { running, desired, update, updateFailed, rolledBack, outOfMemory, run } = this.#gauges;
     const name = { service: service.spec.Name };
     const last = service.runs && findLastRun(service.runs);
     if (last !== undefined) run.set({ ...name, outcome: last.outcome }, 1);
@@ -162,8 +168,14 @@ export class Metrics {
     updateFailed.set(name, getUpdateFailure(service) === undefined ? 0 : 1);
     const rollback = getAutomaticRollback(service);
     if (rollback !== undefined) rolledBack.set(name, rollback.at / 1_000);
+    const tasks = [...view.tasksOfService(service.id)];
+    // The counter of a task's OOM kills ends with the task, so it misses the kill of the main process.
+    let oomExitAt = 0;
+    for (const { status } of tasks)
+      if (isOutOfMemoryError(status.error ?? "")) oomExitAt = Math.max(oomExitAt, status.timestamp);
+    if (oomExitAt > 0) outOfMemory.set(name, oomExitAt / 1_000);
     if (!["replicated", "global"].includes(getMode(service.spec.Mode).kind)) return;
-    const taskCounts = countRunning(view, service, [...view.tasksOfService(service.id)]);
+    const taskCounts = countRunning(view, service, tasks);
     running.set(name, taskCounts.running);
     desired.set(name, isStopped(service.spec) ? 0 : taskCounts.desired);
   }
