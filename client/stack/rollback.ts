@@ -22,6 +22,8 @@ export interface RollbackPreview {
   readonly changes: readonly StackChange[];
   /** The services whose data is at risk, unless the rollback keeps them. */
   readonly atRisk: readonly string[];
+  /** The printed warnings about a risk to data. */
+  readonly confirmations: readonly string[];
 }
 
 /** Restores a revision, watches the managers apply it, and returns the exit code. */
@@ -31,10 +33,16 @@ export async function rollbackStack(context: ClientContext, request: RollbackReq
 
 /** Prints the warnings of the rollback, and returns the changes that it would make. */
 export async function previewRollback(context: ClientContext, request: RollbackRequest): Promise<RollbackPreview> {
-  const { RollbackTo, Changes, AtRisk = [] } = await previewReviewed(context, request, createSender(context, request));
+  const {
+    RollbackTo,
+    Changes,
+    AtRisk = [],
+    Confirmations = [],
+  } = await previewReviewed(context, request, createSender(context, request));
   return {
     to: RollbackTo,
     atRisk: AtRisk,
+    confirmations: Confirmations,
     changes: toStackChanges(Changes, await listStackServices(context.api, request.stack)),
   };
 }

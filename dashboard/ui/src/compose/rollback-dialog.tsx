@@ -19,12 +19,17 @@ interface RollbackDialogProps {
 
 interface Preview extends RollbackPreview {
   readonly warnings: readonly string[];
+  readonly notes: readonly string[];
 }
 
 async function loadPreview(stack: string, to: number, keep: readonly string[], signal: AbortSignal): Promise<Preview> {
-  const warnings: string[] = [];
-  const context = createBrowserContext((text) => warnings.push(text.trim()), signal);
-  return { ...(await previewRollback(context, { stack, to, keep, options: {} })), warnings };
+  const lines: string[] = [];
+  const context = createBrowserContext((text) => lines.push(text.trim()), signal);
+  const preview = await previewRollback(context, { stack, to, keep, options: {} });
+  const isNote = (line: string): boolean => line.startsWith("note: ");
+  // The checkboxes replace the note about --keep.
+  const notes = lines.filter((line) => isNote(line) && !line.includes(" --keep "));
+  return { ...preview, warnings: lines.filter((line) => !isNote(line)), notes };
 }
 
 /** Shows the dry run of a stack rollback, and submits it. The history then shows the progress. */
@@ -44,7 +49,8 @@ export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): Rea
     const context = createBrowserContext(undefined, signal);
     const current = await loadPreview(stack, to, keep, signal);
     setPreview(current);
-    if (JSON.stringify(current) !== JSON.stringify(preview))
+    // A note can contain a measurement, which changes although the stack does not.
+    if (JSON.stringify({ ...current, notes: [] }) !== JSON.stringify({ ...preview, notes: [] }))
       throw new Error("The stack has changed since this plan was created. Review the updated plan.");
     const request: StackRollbackRequest = { To: to, Keep: keep };
     await postRevision(context, stack, "rollback", request);
@@ -61,7 +67,10 @@ export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): Rea
       onClose={onClose}
     >
       {preview?.warnings.map((warning) => (
-        <p key={warning} className="error warning">
+        <p
+          key={warning}
+          className={preview.confirmations.some((text) => warning.endsWith(text)) ? "error" : "error warning"}
+        >
           {warning}
         </p>
       ))}
@@ -75,6 +84,11 @@ export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): Rea
             setKeep(isKept ? [...keep, name] : keep.filter((other) => other !== name));
           }}
         />
+      ))}
+      {preview?.notes.map((note) => (
+        <p key={note} className="soft">
+          {note}
+        </p>
       ))}
       {preview === undefined ? <LoadingOrError error={error} /> : <Plan changes={preview.changes} source="revision" />}
     </ActionDialog>
