@@ -1,3 +1,4 @@
+import { describeDownNodes } from "../../base/down-nodes.ts";
 import { formatRollbackCommand } from "../../base/kept-services.ts";
 import type { StackRecovery, StackRevisionDetails } from "../../model/stack/api.ts";
 import type { Api } from "../api/api.ts";
@@ -21,11 +22,16 @@ export async function describeRecovery(api: Api, stack: string, revision: StackR
   const recovery = revision.Recovery ?? (await findLegacyRecovery(api, stack, revision));
   if (recovery === undefined) return "";
   const { To, Keep, IsRepeat } = recovery;
+  const nodes = IsRepeat === true ? revision.Failure?.DownNodes : undefined;
+  if (nodes !== undefined) {
+    const command = formatRollbackCommand(stack, To, Keep);
+    return `${escapeLine(`The rollback is incomplete, because ${describeDownNodes(nodes)}. To finish it once all nodes are ready, run: ${command}`)}\n`;
+  }
   const goal =
     IsRepeat === true
       ? "Deploy a file with a working version of each service, or fix the cause and"
       : revision.Kind === "rollback" && To !== revision.RollbackTo
-        ? `To return to revision ${To}, the last one that succeeded,`
+        ? `To return to revision ${To}, which this rollback was meant to replace,`
         : `To restore revision ${To}${Keep.length === 0 ? "" : ` except for ${Keep.join(", ")}`},`;
   return `${explainKeep(recovery)}${escapeLine(`${goal} run: ${formatRollbackCommand(stack, To, Keep)}`)}\n`;
 }

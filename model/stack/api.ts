@@ -186,6 +186,8 @@ export interface StackRecovery {
 
 export interface StackFailure {
   readonly Service: string;
+  /** Set if the revision has timed out only because these nodes are down, which says nothing about its specs. */
+  readonly DownNodes?: readonly string[];
   readonly Cause: "update" | "release" | "task" | "crash-loop" | "timeout" | "modified" | "rejected";
   /** The task whose log explains the failure. */
   readonly TaskID?: string;

@@ -19,6 +19,7 @@ import {
   listRecordedServices,
   listServices,
   listWrittenNames,
+  withKeptSpecs,
 } from "./history.ts";
 import { isOnSpec } from "./recorded-spec.ts";
 
@@ -54,7 +55,7 @@ export interface Baseline {
 /** A rollback must not bring back a rotated secret, or the version before a hotfix. Scaling and stopping are not adopted. */
 export function findBaseline(view: IndexedView, stack: string, now: Instant): Baseline {
   const deploys = listDeploys(view, stack);
-  const success = findFallback(deploys);
+  const success = withKeptSpecs(findFallback(deploys), deploys);
   const existing = listServices(view, stack).filter(({ spec }) => !isReservation(spec));
   if (success === undefined) {
     // A first deploy can time out, and converge afterwards.

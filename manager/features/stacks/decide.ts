@@ -130,7 +130,7 @@ export function decideStep(deploy: Deploy, input: DecisionInput): Decision {
   if (step === undefined) return { kind: "end", state: "succeeded" };
   if (step.kind !== "wait" && step.kind !== "verify") return awaitSafePoint(deploy, input, written);
   const checked = written.map((target) => ({ ...target, health: getTargetHealth(deploy, target, input) }));
-  return decideWait(deploy, step, checked, input.now);
+  return decideWait(deploy, step, checked, input);
 }
 
 /** The revision ends once the service's own rollback has ended, so that the result shows what keeps running. */
@@ -188,7 +188,12 @@ export function hasJobFailed(health: Health): boolean {
 
 type WaitStep = DeployStep & { kind: "wait" | "verify" };
 
-function decideWait(deploy: Deploy, step: WaitStep, written: readonly CheckedTarget[], now: Instant): Decision {
+function decideWait(
+  deploy: Deploy,
+  step: WaitStep,
+  written: readonly CheckedTarget[],
+  { view, now }: DecisionInput,
+): Decision {
   const { revision, plan } = deploy;
   const required = step.kind === "verify" ? listUnverified(written, now) : listDependencies(deploy, step, written);
   const held = required.filter(({ health }) => health.kind === "held");
@@ -212,7 +217,10 @@ function decideWait(deploy: Deploy, step: WaitStep, written: readonly CheckedTar
   }
   const isExtended = isDefault && awaited.some(hasOwnTimeout);
   const deadline = isExtended ? revision.stepAt + defaultTimeoutMs / 2 : getDeadline(deploy, awaited);
-  if (now >= deadline) return isExtended ? { kind: "mark", state: "deploying" } : toTimeout(deploy, first);
+  if (now >= deadline)
+    return isExtended
+      ? { kind: "mark", state: "deploying" }
+      : toTimeout(deploy, first, listBlockingNodes(view, awaited));
   const stableAt = getMaximum(awaited.map(({ health }) => (health.kind === "running" ? health.stableAt : never)));
   return { kind: "wait", wakeAt: Math.min(deadline, stableAt), reason: formatNames(awaited) };
 }
@@ -255,9 +263,26 @@ function getDeadline({ plan: { timeoutMs }, revision }: Deploy, awaited: readonl
   return getMaximum([revision.stepAt, ...progress]) + defaultTimeoutMs;
 }
 
-function toTimeout({ plan: { timeoutMs = defaultTimeoutMs } }: Deploy, { entry, health }: CheckedTarget): Ending {
+/** Returns the down nodes for which the services are waiting, or no nodes if a service has another problem. */
+function listBlockingNodes(view: View, awaited: readonly CheckedTarget[]): readonly string[] {
+  const nodesByService = awaited
+    .filter(({ health }) => health.kind !== "running")
+    .map(({ service, health }) =>
+      health.kind === "starting" && health.crash === undefined ? listDownNodes(view, service) : [],
+    );
+  return nodesByService.some(({ length }) => length === 0) ? [] : [...new Set(nodesByService.flat())].sort();
+}
+
+function toTimeout(
+  { plan: { timeoutMs = defaultTimeoutMs } }: Deploy,
+  { entry, health }: CheckedTarget,
+  DownNodes: readonly string[],
+): Ending {
   const state = "message" in health ? health.message : "its monitor period has not ended";
-  return toFailure(entry.name, { cause: "timeout", message: `timed out after ${timeoutMs / 1_000}s: ${state}` });
+  const nodes = DownNodes.length === 0 ? "" : describeDownNodes(DownNodes);
+  const message = `timed out after ${timeoutMs / 1_000}s: ${state}${state.includes(nodes) ? "" : `; ${nodes}`}`;
+  const ending = toFailure(entry.name, { cause: "timeout", message });
+  return nodes === "" ? ending : { ...ending, failure: { Service: entry.name, Cause: "timeout", DownNodes } };
 }
 
 /** A version that crashes soon after its deploy must not remain the last successful revision. */

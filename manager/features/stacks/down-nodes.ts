@@ -3,6 +3,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive, isRunning, type Task } from "../../../model/task/task.ts";
+import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 
 /* A task keeps its last reported state when its node goes down, so reports about a stack must check the node too. */
 
@@ -17,8 +18,14 @@ export function listConfirmedTasks(view: View, { id }: Service): readonly Task[]
   );
 }
 
-/** Returns the names of the down nodes that have a task of the service, or the volumes that a task is waiting for. */
+/** Returns the names of the down nodes that have a task of the service, or that a pending task is waiting for. */
 export function listDownNodes(view: View, { id }: Service): readonly string[] {
-  const ids = [...view.tasksOfService(id)].filter(isLive).map(({ nodeId, homeId }) => nodeId ?? homeId);
+  const tasks = [...view.tasksOfService(id)].filter(isLive);
+  const pending = tasks.findLast(({ nodeId, homeId }) => (nodeId ?? homeId) === undefined);
+  const constraints = pending === undefined ? [] : getConstraints(pending.spec);
+  const allowed =
+    constraints.length === 0 ? [] : [...view.nodes()].filter((node) => satisfiesConstraints(constraints, node));
+  const required = allowed.every(({ status }) => status.state === "down") ? allowed : [];
+  const ids = [...tasks.map(({ nodeId, homeId }) => nodeId ?? homeId), ...required.map((node) => node.id)];
   return [...new Set(ids)].flatMap((nodeId) => (isDown(view, nodeId) ? [getNodeName(view, nodeId)] : [])).sort();
 }

@@ -42,11 +42,32 @@ export function hasSucceeded({ revision }: Deploy): boolean {
 
 /** Returns the revision that a failed deploy returns to: the last success, unless a user was rolling that success back. */
 export function findFallback(deploys: readonly Deploy[]): Deploy | undefined {
-  const index = deploys.findLastIndex(hasSucceeded);
-  const rollback = deploys.slice(index + 1).findLast(({ revision }) => revision.kind === "rollback");
-  const isAbandoned = rollback?.revision.state === "failed" && rollback !== deploys.at(-1);
+  const rollback = findOpenRollback(deploys);
+  const isAbandoned = rollback?.revision.state === "failed" && rollback !== deploys.at(-1) && !wasBlocked(rollback);
   const to = isAbandoned ? undefined : rollback?.revision.rollbackTo;
-  return deploys.find((deploy) => deploy.revision.number === to && hasSucceeded(deploy)) ?? deploys[index];
+  return (
+    deploys.find((deploy) => deploy.revision.number === to && hasSucceeded(deploy)) ?? deploys.findLast(hasSucceeded)
+  );
+}
+
+/** Returns the latest rollback since the last success. */
+export function findOpenRollback(deploys: readonly Deploy[]): Deploy | undefined {
+  return deploys
+    .slice(deploys.findLastIndex(hasSucceeded) + 1)
+    .findLast(({ revision }) => revision.kind === "rollback");
+}
+
+/** Whether the revision has failed only because nodes were down. Its specs are then as good as before. */
+export function wasBlocked({ revision }: Deploy): boolean {
+  return revision.failure?.DownNodes !== undefined;
+}
+
+/** Returns the target with the specs to restore, which include the services that a blocked rollback to it has kept. */
+export function withKeptSpecs(target: Deploy | undefined, deploys: readonly Deploy[]): Deploy | undefined {
+  const rollback = findOpenRollback(deploys);
+  return target && rollback?.revision.rollbackTo === target.revision.number && wasBlocked(rollback)
+    ? { ...target, plan: rollback.plan }
+    : target;
 }
 
 /** Returns the last success whose specs differ from those of the newest success. */

@@ -1,6 +1,8 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
 import type { StackRollbackRequest } from "../../../model/stack/api.ts";
+import { joinCommand } from "../../plan/scenario/leader.ts";
 import { StackCluster } from "./test/cluster.ts";
 
 let cluster: StackCluster;
@@ -70,6 +72,46 @@ describe("Keep", () => {
     await cluster.deploy({ db: data });
     await cluster.deploy({ db: `image=db:missing ${data}` });
     expect(await getRecovery()).toEqual({ To: 1, Keep: [] });
+  });
+});
+
+describe("a rollback that times out because a node is down", () => {
+  const file = (tag: number, options = "") => ({
+    db: `image=db:${tag} ${data}`,
+    web: `image=web:${tag}`,
+    worker: `image=worker:${tag} constraint=node.role==worker ${options}`,
+  });
+  const getImages = () =>
+    ["db", "web", "worker"].map((key) => cluster.getService(key).spec.TaskTemplate.ContainerSpec.Image);
+  const setNodeState = (state: "ready" | "down") =>
+    cluster.world.observe({ kind: "nodeStatus", nodeId: asId("w1"), state, message: "", address: "192.168.0.2" });
+  beforeEach(async () => {
+    cluster.world.mustRun(joinCommand("w1", "worker"));
+    setNodeState("ready");
+    for (const tag of [1, 2]) await cluster.deploy(file(tag));
+    setNodeState("down");
+    await rollBack({ Keep: ["db"], TimeoutMs: 20_000 });
+    expect(cluster.states).toEqual(["succeeded", "succeeded", "failed"]);
+  });
+
+  test("names the node, and advises the same rollback", async () => {
+    const { Error: error, Recovery } = await cluster.admin.inspect(3);
+    expect([error, Recovery]).toEqual([
+      expect.stringContaining("node w1 is down"),
+      { To: 1, Keep: ["shop_db"], IsRepeat: true },
+    ]);
+  });
+
+  test("is repeated with its kept services by a rollback without a target", async () => {
+    setNodeState("ready");
+    await rollBack();
+    expect([cluster.states.at(-1), getImages()]).toEqual(["succeeded", ["db:2", "web:1", "worker:1"]]);
+  });
+
+  test("is not undone by the rollback of a later atomic deploy", async () => {
+    await cluster.deploy({ ...file(1, "env=FIX=1"), db: file(2).db }, { Atomic: true, TimeoutMs: 15_000 });
+    expect((await cluster.admin.listRevisions()).at(-1)).toMatchObject({ Number: 5, RollbackTo: 1 });
+    expect(getImages()).toEqual(["db:2", "web:1", "worker:1"]);
   });
 });
 

@@ -9,7 +9,7 @@ import { listDataSources } from "../../../model/stack/spec.ts";
 import { exitedOnItsOwn } from "../../../model/task/task.ts";
 import { evaluateReplicas, listCurrentReplicas } from "../../plan/rollout/health.ts";
 import { getServedSpec } from "./baseline.ts";
-import { type Deploy, findFallback, findStackService, getSpec, hasSucceeded } from "./history.ts";
+import { type Deploy, findFallback, findStackService, getSpec, hasSucceeded, wasBlocked } from "./history.ts";
 import { findDataRisk, findOlderSpec, indexSpecs, listKeptServices, mayBeWorking } from "./kept-services.ts";
 import { isOnSpec, toRecordedSpec } from "./recorded-spec.ts";
 import { hasOnlyOwnFiles } from "./warnings/images.ts";
@@ -98,6 +98,8 @@ export function findRecovery(view: View, deploys: readonly Deploy[]): StackRecov
   if (last === undefined || fallback === undefined || success === undefined) return undefined;
   const { kind, state, rollbackTo } = last.revision;
   if (state !== "paused" && state !== "failed") return undefined;
+  if (rollbackTo !== undefined && wasBlocked(last))
+    return { To: rollbackTo, Keep: listKeptServices(view, last, deploys).map(({ Name }) => Name), IsRepeat: true };
   const toRecovery = (target: Deploy, kept = listServicesAtRisk(view, deploys, target)): StackRecovery => ({
     To: target.revision.number,
     Keep: kept.map(({ spec }) => spec.Name),

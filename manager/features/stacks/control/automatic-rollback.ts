@@ -17,6 +17,7 @@ import {
   listRecordedServices,
   listServices,
   listWrittenNames,
+  withKeptSpecs,
 } from "../history.ts";
 import { hasNewerVersion } from "../interference.ts";
 import { findDataRisk, findOlderSpec, mayBeWorking } from "../kept-services.ts";
@@ -41,7 +42,7 @@ export function* rollBackAutomatically(draft: Draft, failed: Deploy, actor: Acto
   const deploys = listDeploys(draft, stack);
   const origin = revision.isAtomic === true ? failed : findOriginOfKeptService(draft, deploys, failed);
   if (origin === undefined) return [];
-  const fallback = findFallback(deploys);
+  const fallback = withKeptSpecs(findFallback(deploys), deploys);
   if (fallback === undefined) return [`stack ${stack} was not rolled back, because it has no successful revision`];
   const [to, { failure }] = [fallback.revision.number, revision];
   // The other client's update is newer than this revision, and may be the fix for it.

@@ -18,12 +18,14 @@ import { referenceKey } from "../../../store/index.ts";
 import {
   type Deploy,
   findFallback,
+  findOpenRollback,
   findOrigin,
   findPreviousVersion,
   getSpec,
   hasSucceeded,
   listDeploys,
   listRecordedServices,
+  wasBlocked,
 } from "../history.ts";
 import { listFileUses, listMountedFiles } from "./files.ts";
 import { type Actor, attempt, executeAs } from "./request.ts";
@@ -53,6 +55,7 @@ export function trimHistory(draft: Draft, stack: string): void {
     deploys.findLast(hasSucceeded),
     findPreviousVersion(deploys),
     findFallback(deploys),
+    [findOpenRollback(deploys)].find((rollback) => rollback && wasBlocked(rollback)),
   ];
   let kept = deploys;
   while (kept.length > revisionsMax || countHistoryBytes(draft, kept) > historyBytesMax) {

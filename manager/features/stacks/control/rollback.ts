@@ -26,6 +26,7 @@ import {
   listRecordedServices,
   listServices,
   listWrittenNames,
+  withKeptSpecs,
 } from "../history.ts";
 import { describeSkippedJob, runsOnDeploy } from "../jobs.ts";
 import { findOlderSpec, indexSpecs, listKeptServices } from "../kept-services.ts";
@@ -160,7 +161,9 @@ function requireTarget(draft: Draft, { id, to }: RollbackRequest): Deploy {
     );
   const deploys = listDeploys(draft, id);
   const target =
-    to === undefined ? findRollbackTarget(draft, stack) : deploys.find(({ revision }) => revision.number === to);
+    to === undefined
+      ? withKeptSpecs(findRollbackTarget(draft, stack), deploys)
+      : deploys.find(({ revision }) => revision.number === to);
   if (target !== undefined && hasSucceeded(target)) return target;
   const numbers = deploys.filter(hasSucceeded).map(({ revision }) => revision.number);
   const fix =

@@ -18,7 +18,7 @@ import { createStackController } from "../io/stack-controller.ts";
 import { StackClient, type StackFile } from "./client.ts";
 
 /**
- * Runs the stack controller on one node in virtual time. An image's tag sets the behavior of its containers: `bad` exits,
+ * Runs the stack controller in virtual time. An image's tag sets the behavior of its containers: `bad` exits,
  * `late` exits after 20 s, `missing` is rejected, `hang` never starts, and `slow` never becomes healthy. Jobs and release commands take 10 s, and
  * the command `false` fails.
  */
@@ -95,6 +95,7 @@ export class StackCluster {
 
   #report(): boolean {
     const reports = [...this.world.state.tasks()].flatMap((task) => {
+      if (task.nodeId !== undefined && this.world.state.node(task.nodeId)?.status.state === "down") return [];
       const state = isAssigned(task) && !isTerminal(task) ? this.#getNextState(task) : task.status.state;
       if (state === task.status.state) return [];
       if (state === "running" && task.desiredState === "complete") this.commands.push(task.spec.ContainerSpec.Image);
@@ -110,7 +111,10 @@ export class StackCluster {
       ];
     });
     // Unlike a real leader, `TestLeader` does not split reports that exceed one entry.
-    for (const report of reports) this.world.observe({ kind: "reports", nodeId: asId("m1"), reports: [report] });
+    for (const report of reports) {
+      const nodeId = this.world.state.task(report.taskId)?.nodeId ?? asId<"node">("m1");
+      this.world.observe({ kind: "reports", nodeId, reports: [report] });
+    }
     return reports.length > 0;
   }
 

@@ -41,7 +41,7 @@ export function listDowngrades(transition: Transition): readonly string[] {
     if (first === undefined || isSameImage(first, from)) return [];
     // A task can convert the data and then crash, so only its log shows whether the older image is safe.
     const advice = hasFailedToRun(transition.before, current)
-      ? `the update to ${shorten(from)} has failed, so the rollback is safe if that image never started. To check whether it has converted the data, run: skein service logs ${current.spec.Name}`
+      ? `the update to ${shorten(from)} has failed, so the rollback is safe unless that image has converted the data. To check its log, run: skein service logs ${current.spec.Name}`
       : `if ${shorten(from)} has converted that data, keep the newer image, or restore a backup`;
     return [
       `service ${name} returns to the older image ${shorten(to)}, which may be unable to read the data in ${formatVolumeName(listShared(current).join(", "), after.spec)}: ${advice}`,

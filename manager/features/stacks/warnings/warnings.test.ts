@@ -198,11 +198,11 @@ describe("an older image", () => {
     expect(listDowngrades(compareStates("shop", before, after))).toHaveLength(count);
   });
 
-  test("is called safe if the newer image never started, when the update to that image has failed", async () => {
+  test("is called safe unless the newer image has converted the data, when the update to that image has failed", async () => {
     for (const tag of ["7", "missing"]) await cluster.deploy({ db: `image=db:${tag} ${pg("data")}` });
     expect((await rollBack()).Warnings).toEqual([
       expect.stringMatching(
-        /db:missing has failed, so the rollback is safe if that image never started.*logs shop_db$/,
+        /db:missing has failed, so the rollback is safe unless that image has converted the data.*logs shop_db$/,
       ),
     ]);
   });
