@@ -23,7 +23,7 @@ test("names the repository lock when a run that waits for the lock rejects anoth
   simulation.stepUntil(id, "commit");
   const message = "waiting: process 7 on w2 has held the repository lock";
   report(simulation, id, { state: "running", message });
-  expect(() => simulation.backUp()).toThrow(`is in progress (${message})`);
+  expect(() => simulation.backUp()).toThrow("is in progress (process 7 on w2 has held the repository lock)");
   advance(simulation, 5 * minuteMs);
   expect(simulation.getRun(id).error).toContain(`(skein.backup.timeout); it was ${message}`);
 });
