@@ -89,7 +89,7 @@ test("advises a secret definition that keeps a rotation", async () => {
     writeFileSync(join(directory, "pw"), content);
     ({ stderr } = await deployAndWait(file("{ file: pw }"), flags));
   }
-  const advised = /defines the secret as (.*)/.exec(stderr)?.[1] ?? "";
+  const advised = /defines the secret as (\{.*\})/.exec(stderr)?.[1] ?? "";
   expect(await deploy(file(advised), "--dry-run --strict")).toMatchObject({ exitCode: 0, stderr: "" });
 });
 

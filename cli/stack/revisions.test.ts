@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { precondition } from "../../base/error.ts";
+import { asId } from "../../base/id.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
@@ -238,6 +239,41 @@ describe("service promote", () => {
     cluster.play("wait 1000");
     const stderr = expect.stringContaining("revision 2 of stack shop failed: service shop_worker did not converge");
     expect(await outcome).toMatchObject({ exitCode: 1, stderr });
+  });
+});
+
+test("says that skipping a failed release command leaves the dependent service on its old version", async () => {
+  const deployTag = (tag: number, web = {}) => {
+    const services = { web: { image: `web:${tag}`, ...web }, worker: { image: `worker:${tag}`, depends_on: ["web"] } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
+    return run("stack deploy --resolve-image=never -d shop");
+  };
+  await deployTag(1);
+  cluster.pauseTasks();
+  await deployTag(2, { deploy: { labels: { "skein.release.command": "migrate" } } });
+  const task = [...cluster.world.state.tasks()].find(({ release }) => release !== undefined);
+  const report = { taskId: task?.id ?? asId<"task">(""), timestamp: cluster.world.now, message: "", exitCode: 1 };
+  cluster.world.observe({ kind: "reports", nodeId: asId("m1"), reports: [{ ...report, state: "failed" }] });
+  cluster.play("wait 1000");
+  const stderr = expect.stringMatching(/revision 2 .* updates only service shop_web.*deploy the stack again/);
+  expect(await run("service promote --force -d shop_web")).toMatchObject({ exitCode: 0, stderr });
+});
+
+test("prints a command that brings back a rotated secret after a rollback", async () => {
+  const deployWith = (tag: number) => {
+    const file = {
+      services: { web: { image: `web:${tag}`, secrets: ["key"] } },
+      secrets: { key: { environment: "KEY" } },
+    };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+    return run("stack deploy --resolve-image=never shop", { environment: { KEY: `password ${tag}` } });
+  };
+  for (const tag of [1, 2]) await deployWith(tag);
+  const { stderr } = await run("stack rollback shop");
+  expect((await run(/run: skein (secret .*)/.exec(stderr)?.[1] ?? "")).exitCode).toBe(0);
+  expect(cluster.world.state.serviceByName("shop_web")?.spec.TaskTemplate.ContainerSpec).toMatchObject({
+    Image: "web:1",
+    Secrets: [{ SecretName: "shop_key.2" }],
   });
 });
 

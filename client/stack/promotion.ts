@@ -9,12 +9,13 @@ export interface HeldRevision {
   readonly revision: StackRevisionDetails;
 }
 
-/** Returns the stack revision that has started this service's canary tasks. That revision may have failed since. */
-export async function findHeldRevision(api: Api, { Spec }: Service): Promise<HeldRevision | undefined> {
+/** Returns the stack revision that has started this service's canary tasks or failed release command. That revision may have failed since. */
+export async function findHeldRevision(api: Api, { Spec, UpdateStatus }: Service): Promise<HeldRevision | undefined> {
   const stack = Spec.Labels[namespaceLabel];
   const revision = stack === undefined ? undefined : await findLastRevision(api, stack);
   if (stack === undefined || revision === undefined) return undefined;
-  return listHeldNames(revision).includes(Spec.Name) ? { stack, revision } : undefined;
+  const hasCausedFailure = revision.Failure?.Service === Spec.Name && UpdateStatus?.Phase !== undefined;
+  return hasCausedFailure || listHeldNames(revision).includes(Spec.Name) ? { stack, revision } : undefined;
 }
 
 /** Returns the revision that continues now, provided that it has all of the promoted services, and waits for no others. */

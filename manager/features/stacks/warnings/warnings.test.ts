@@ -250,7 +250,7 @@ describe("manual change", () => {
     ]);
   });
 
-  test("of a rotated secret gets one warning, whose advice also works for a rollback", async () => {
+  test("of a rotated secret gets one warning to confirm, whose advice also works for a rollback", async () => {
     const file = (tag: number) => ({ api: "secret=shop_key", web: `image=web:${tag} secret=shop_key` });
     for (const tag of [1, 2]) await cluster.deploy(file(tag), { Secrets: [cluster.admin.toFile("shop_key", "old")] });
     const { Labels, ...rotated } = cluster.admin.toFile("shop_key.2", "new");
@@ -260,9 +260,10 @@ describe("manual change", () => {
     });
     const id = [...cluster.world.state.secrets()].find(({ spec }) => spec.Name === rotated.Name)?.id;
     for (const key of ["api", "web"]) cluster.updateService(key, `secret=${id}:${rotated.Name}`);
-    expect((await rollBack({ To: 1 })).Warnings).toEqual([
+    const Warnings = [
       expect.stringMatching(/older content.*After a rollback, run: skein secret rotate --resume shop_key$/),
-    ]);
+    ];
+    expect(await rollBack({ To: 1 })).toMatchObject({ Warnings, Confirmations: Warnings });
   });
 
   test("of an autoscaled count stays until the file has another count", async () => {

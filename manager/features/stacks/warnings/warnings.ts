@@ -39,7 +39,8 @@ export function* listWarnings(
       yield* flatMapPausably(transition.changed, (service) => checkFinalSpec(transition, service, context)),
     ),
   ];
-  return { warnings, confirmations: data.confirmations };
+  // An old password that the database no longer accepts is an outage, although every task runs.
+  return { warnings, confirmations: [...data.confirmations, ...reverted.map(({ warning }) => warning)] };
 }
 
 /**
