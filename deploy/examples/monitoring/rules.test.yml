@@ -86,7 +86,6 @@ tests:
           - { labels: '{alertname="VersionsDiffer"}', value: 1 }
           - { labels: '{alertname="FiguresMissing"}', value: 1 }
           - { labels: '{alertname="TasksMissing"}', value: 1 }
-          - { labels: '{alertname="TasksKeepFailing"}', value: 1 }
           - { labels: '{alertname="UpdateFailed"}', value: 1 }
           - { labels: '{alertname="JobFailed"}', value: 1 }
           - { labels: '{alertname="OutOfMemory"}', value: 1 }
@@ -163,6 +162,14 @@ tests:
         eval_time: 30m
         exp_samples: [{ labels: '{alertname="DeployFailed"}', value: 1 }]
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 90m, exp_samples: [] }
+
+  - name: does not report a crash loop after a single outage
+    interval: 1m
+    input_series:
+      - { series: 'skein_service_tasks_running{service="web"}', values: 1x19 0x7 1x26 }
+      - { series: 'skein_service_tasks_desired{service="web"}', values: 1x54 }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertname="TasksKeepFailing", alertstate="firing"}[1h])', eval_time: 50m, exp_samples: [] }
 
   - name: does not fire for a service that started slowly and was removed
     interval: 1m

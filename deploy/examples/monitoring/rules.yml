@@ -65,10 +65,12 @@ groups:
           remedy: "skein service explain {{ $labels.service }}"
       - alert: TasksKeepFailing
         # A task in a crash loop runs intermittently, so TasksMissing would never fire for it.
+        # A single outage causes only two changes.
         # The last line leaves out removed services, and new services whose first start lowers the average.
         expr: >-
           sum by (service) (avg_over_time(skein_service_tasks_running[15m]))
           < 0.9 * sum by (service) (min_over_time(skein_service_tasks_desired[15m]))
+          and sum by (service) (changes(skein_service_tasks_running[15m])) > 2
           and on (service) skein_service_tasks_desired and on (service) skein_service_tasks_desired offset 15m
         for: 15m
         labels: { severity: warning }

@@ -1,7 +1,7 @@
 import { type BackupSchedule, getOldestReplicaTime, getScheduleId } from "../../../../model/backup/run.ts";
 import type { ReadBackend } from "../../../api/backend.ts";
+import { listMonitoredServices } from "../../../api/metrics/services.ts";
 import { formatLabel, type MetricFamily, renderFamilies } from "../../../api/metrics/text-format.ts";
-import { listVisibleServices } from "../../../api/rows.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../problems.ts";
 
 const hasFailed = ({ slots }: BackupSchedule, kind: "backup" | "verify"): number =>
@@ -29,7 +29,7 @@ export function renderMetrics(manager: ReadBackend): string {
   const targets = [...view.backupTargets()];
   if (targets.length === 0) return "";
   const subjects = [
-    ...listVisibleServices(view).map((service) => ({
+    ...listMonitoredServices(view).map((service) => ({
       id: service.id,
       name: service.spec.Name,
       findProblems: () => findServiceBackupProblems(view, service, now),

@@ -1,7 +1,7 @@
 import type { StandbyStatus } from "../../../../model/api/volume-responses.ts";
 import type { ReadBackend } from "../../../api/backend.ts";
+import { listMonitoredServices } from "../../../api/metrics/services.ts";
 import { formatLabel, type MetricFamily, renderFamilies } from "../../../api/metrics/text-format.ts";
-import { listVisibleServices } from "../../../api/rows.ts";
 import { findStandbyProblems } from "../status.ts";
 import { describeStandbys } from "./convert.ts";
 
@@ -17,7 +17,7 @@ const families: readonly MetricFamily<StandbyStatus & { readonly isDegraded: boo
 
 export function renderMetrics(manager: ReadBackend): string {
   const [view, now] = [manager.view(), manager.now()];
-  const samples = listVisibleServices(view).flatMap((service) => {
+  const samples = listMonitoredServices(view).flatMap((service) => {
     const problems = new Set(findStandbyProblems(view, service, now).map(({ id }) => id));
     return describeStandbys(view, service, now).map((status) => ({
       ...status,
