@@ -6,7 +6,7 @@ import type { ReadBackend } from "../../api/backend.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { describeStandbys } from "./api/convert.ts";
 import { renderMetrics } from "./api/metrics.ts";
-import { countFailedPause, getRefreshDelayMs, predictOverrun } from "./schedule.ts";
+import { countFailedPause, describeOverrun, getRefreshDelayMs, predictOverrun } from "./schedule.ts";
 import { listSpecWarnings } from "./spec-warnings.ts";
 import { findStandbyProblems } from "./status.ts";
 import { createCluster } from "./test/cluster.ts";
@@ -65,6 +65,15 @@ test("raises the level of the alert about a slow copy when the copy is too old o
   expect([listLevels(0), listLevels(601_000)]).toEqual([["warning"], ["error"]]);
   cluster.refresh({ attemptedAt: leader.now + 1, error: "overrun", overrun: countFailedPause(policy, failed) });
   expect(listLevels(0)).toEqual(["error"]);
+});
+
+test("no longer names a pause limit that the user has raised", () => {
+  const explain = (maxPauseMs: number): string => {
+    const overrun = { maxPauseMs, neededMs: 9_000, failedPauses: 0 };
+    return report({ capturedAt: undefined, overrun, error: describeOverrun(overrun) }).explain;
+  };
+  expect(explain(5_000)).toContain("exceeds skein.standby.max-pause (5s)");
+  expect(explain(1_000)).toMatch(/copy; the first refresh with the new settings has not finished yet$/);
 });
 
 test("exports whether an alert about the copy is due", () => {

@@ -23,7 +23,7 @@ import {
   listSelectableCopies,
   type Source,
 } from "./replica.ts";
-import { describeOverrun, findOverrun, findSlowdown } from "./schedule.ts";
+import { describeLastError, describeOverrun, findOverrun, findSlowdown } from "./schedule.ts";
 import { describeOmittedData } from "./wiped-volumes.ts";
 
 const startGraceMs = 5_000;
@@ -65,7 +65,10 @@ export function listReplicaStates(view: View, service: Service): readonly Replic
     const obstacle = copy && !isReserved ? findStandbyNodeProblem(view, service, source, copy.to) : undefined;
     const defect = missing ?? copy?.taskError;
     // The loss of the source interrupts a refresh, which does not affect the previous copy.
-    const lastError = copy !== undefined && isSourceLost(view, source) ? undefined : active?.error;
+    const lastError =
+      copy !== undefined && isSourceLost(view, source)
+        ? undefined
+        : active && describeLastError(getStandbyPolicy(service.spec), active);
     const refreshError = [...new Set([defect ?? [], lastError ?? []].flat())].join("; ") || undefined;
     const error = obstacle ?? findChangedVolumesProblem(view, service, source) ?? refreshError;
     return [{ source, active, copy, error, isBlocked: (obstacle ?? defect) !== undefined }];
