@@ -25,8 +25,9 @@ export function parseClaimRule(
   }
   if (pipelineIssuer !== undefined) {
     const issuer = parseIssuer("Credential.Issuer", issuerAliases.get(pipelineIssuer) ?? pipelineIssuer);
+    const rule = requireOwner({ issuer, claims, isPipeline: true });
     rejectUnmatchable(issuer, claims);
-    return requireOwner({ issuer, claims, isPipeline: true });
+    return rule;
   }
   if (provider !== undefined) return requireOwner({ issuer: provider.issuer, claims });
   throw invalid(

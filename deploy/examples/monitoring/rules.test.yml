@@ -169,7 +169,11 @@ tests:
       - { series: 'skein_service_tasks_running{service="web"}', values: 1x19 0x7 1x26 }
       - { series: 'skein_service_tasks_desired{service="web"}', values: 1x54 }
     promql_expr_test:
-      - { expr: 'count_over_time(ALERTS{alertname="TasksKeepFailing", alertstate="firing"}[1h])', eval_time: 50m, exp_samples: [] }
+      - {
+          expr: 'count_over_time(ALERTS{alertname="TasksKeepFailing", alertstate="firing"}[1h])',
+          eval_time: 50m,
+          exp_samples: [],
+        }
 
   - name: does not fire for a service that started slowly and was removed
     interval: 1m
