@@ -13,8 +13,8 @@ export const oidc = command({
   usage: "access oidc [OPTIONS]",
   summary: "Set or show the OpenID Connect provider",
   about:
-    "Let people sign in to the CLI and the dashboard at an OpenID Connect provider. Each call with --issuer replaces " +
-    "all settings. Without options, show the settings, and the audience for the ID tokens of pipelines.",
+    "Let people sign in to the CLI and the dashboard at an OpenID Connect provider. Settings that you omit keep their " +
+    "values, but a new issuer starts from the defaults, and a new client ID removes the client secret. Without options, show the settings, and the audience for the ID tokens of pipelines.",
   examples: [
     ["skein access oidc --issuer https://id.example.com --client-id skein", "Set the provider"],
     ["skein access oidc --format '{{.Audience}}'", "Show the audience for a pipeline"],
@@ -35,7 +35,12 @@ export const oidc = command({
     const hasSecret = values["client-secret-stdin"] === true;
     const hasSettings = hasSecret || [issuer, clientId, scope[0], lifetime].some((value) => value !== undefined);
     if (hasSettings && disable) throw new CliError("conflicting options: --disable takes no other settings", 125);
-    if (hasSettings && (!issuer || !clientId)) throw new CliError("specify both --issuer and --client-id", 125);
+    if (issuer === "" || clientId === "") throw new CliError("--issuer and --client-id must not be empty", 125);
+    if (hasSettings && !(issuer && clientId)) {
+      const current = (await api.get<OidcSettings>(path)).Issuer;
+      if (current === undefined || current !== (issuer ?? current))
+        throw new CliError("specify both --issuer and --client-id for a new provider", 125);
+    }
     if (lifetime === 0) throw new CliError("invalid --session-lifetime: must be between 1m and 24h", 125);
     if (hasSettings || disable) {
       const secret = hasSecret ? await readPassword("Client secret: ", terminal, signal) : undefined;
@@ -58,10 +63,12 @@ export const oidc = command({
   },
 });
 
-function formatSettings({ Issuer, ClientID = "", Scopes = [], SessionLifetime = 0, Audience }: OidcSettings): string {
+function formatSettings(settings: OidcSettings): string {
+  const { Issuer, ClientID = "", HasClientSecret, Scopes = [], SessionLifetime = 0, Audience } = settings;
   const minutes = Math.round(SessionLifetime / nanosPerMs / 60_000);
   const client = [
     ["Client ID:", ClientID],
+    ["Client secret:", HasClientSecret ? "set" : "none"],
     ["Scopes:", Scopes.join(" ")],
     ["Session lifetime:", minutes % 60 === 0 ? `${minutes / 60}h` : `${minutes}m`],
   ] as const;

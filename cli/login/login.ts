@@ -1,3 +1,4 @@
+import { ApiError } from "../../client/api/api.ts";
 import { loginPath } from "../../client/authorization.ts";
 import { CliError } from "../../client/error.ts";
 import type { LoginRequest } from "../../model/api/login.ts";
@@ -59,7 +60,9 @@ export const login = command({
     } = createClientCertificate("session", { notBefore: context.now(), notAfter: undefined });
     const startSession = (proof: Pick<LoginRequest, "IDToken" | "Authorization">): Promise<unknown> => {
       const body = { Credential: { Kind: "certificate", Digest: digest }, Grant: values.grant, ...proof };
-      return anonymous.api.post(loginPath, { body });
+      return anonymous.api.post(loginPath, { body }).catch((error: unknown) => {
+        throw error instanceof ApiError && error.status === 409 ? new CliError(`${error.message} with --grant`) : error;
+      });
     };
     const idToken = await findIdToken(anonymous, values.audience);
     const shouldOpen = values["no-open"] !== true && terminal.isInteractive;
@@ -91,7 +94,15 @@ export const logout = command({
   flags: {},
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }) => {
-    const { Name, Credential } = await api.get<Whoami>("/skein/v1/access/whoami");
+    const identity = await api.get<Whoami>("/skein/v1/access/whoami").catch((error: unknown) => {
+      if (error instanceof ApiError && error.status === 401) return undefined;
+      throw error;
+    });
+    if (identity === undefined) {
+      terminal.printLine("There is no active session.");
+      return 0;
+    }
+    const { Name, Credential } = identity;
     if (Credential !== "session")
       throw new CliError(`${Name} has not signed in with \`skein login\`, so there is no session to end`);
     await api.delete(loginPath);

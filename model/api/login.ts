@@ -35,6 +35,7 @@ export interface LoginRequest {
 /** `GET /skein/v1/oidc`. */
 export interface OidcSettings extends LoginOptions {
   readonly ClientID?: string;
+  readonly HasClientSecret?: boolean;
   readonly Scopes?: readonly string[];
   /** In nanoseconds. */
   readonly SessionLifetime?: number;

@@ -175,7 +175,8 @@ export type CoreCommand =
   | { readonly kind: "forgetVolume"; readonly name: string; readonly nodeId: NodeId }
   /** Creates an access grant, or replaces the existing grant with the same name. */
   | { readonly kind: "putGrant"; readonly grant: Omit<Grant, "id" | "meta"> }
-  | { readonly kind: "removeGrant"; readonly id: GrantId }
+  /** With `user`, `id` is one of the user's sessions, and the user's sessions of all other grants end too. */
+  | { readonly kind: "removeGrant"; readonly id: GrantId; readonly user?: string }
   /** Without `provider`, people can no longer sign in. */
   | { readonly kind: "setOidcProvider"; readonly provider?: OidcProvider }
   | { readonly kind: "startSession"; readonly session: SessionRequest }

@@ -60,6 +60,10 @@ export function formatSessionName(grant: string, user: string): string {
   return `${grant}:${user}`;
 }
 
+export function getSessionUser(sessionName: string): string {
+  return sessionName.slice(sessionName.indexOf(":") + 1);
+}
+
 /** Whether `name` selects the author, who may be a session: by the full name, by the grant or by the user. */
 export function matchesAuthor(author: string, name: string): boolean {
   const [, grant, user] = /^([^\s:]+):(.+)$/.exec(author) ?? [];

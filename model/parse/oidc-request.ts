@@ -9,8 +9,8 @@ const hourMs = 3_600_000;
 
 /** The body of `POST /skein/v1/oidc`. */
 interface ProviderRequest {
-  readonly Issuer: string;
-  readonly ClientID: string;
+  readonly Issuer?: string;
+  readonly ClientID?: string;
   readonly ClientSecret?: string;
   readonly Scopes?: readonly string[];
   /** In nanoseconds. */
@@ -18,21 +18,44 @@ interface ProviderRequest {
 }
 
 const providerRequest = objectSchema<ProviderRequest>(
-  { Issuer: text, ClientID: text, ClientSecret: text, Scopes: list(text, 20), SessionLifetime: count },
-  { defaults: { Issuer: "", ClientID: "" } },
+  {
+    Issuer: text,
+    ClientID: text,
+    ClientSecret: text,
+    Scopes: list(text, 20),
+    SessionLifetime: count,
+  },
+  { defaults: {} },
 );
 
-/** `scopes` is empty if the request leaves the choice to the managers. */
-export function parseProviderRequest(json: unknown): OidcProvider {
-  const { Issuer, ClientID, ClientSecret, Scopes = [], SessionLifetime } = readDocument(providerRequest, json);
-  const issuer = parseIssuer("Issuer", Issuer);
+/**
+ * Omitted fields keep their value in `current`, unless the issuer changes. `scopes` is empty if the request leaves the
+ * choice to the managers.
+ */
+export function parseProviderRequest(json: unknown, current: OidcProvider | undefined): OidcProvider {
+  const request = readDocument(providerRequest, json);
+  const issuer = parseIssuer("Issuer", request.Issuer ?? current?.issuer ?? "");
+  const kept = current?.issuer === issuer ? current : undefined;
+  const {
+    ClientID = kept?.clientId ?? "",
+    ClientSecret = ClientID === kept?.clientId ? kept.clientSecret : undefined,
+    Scopes = [],
+    SessionLifetime,
+  } = request;
   if (!/^[ -~]{1,500}$/.test(ClientID)) throw invalid("ClientID: specify the client ID that the provider has issued");
   if (!Scopes.every((scope) => /^[!#-[\]-~]{1,200}$/.test(scope)))
     throw invalid("Scopes: each scope must be a single word, such as groups");
-  const sessionMs = SessionLifetime === undefined ? 8 * hourMs : Math.ceil(SessionLifetime / nanosPerMs);
+  const sessionMs =
+    SessionLifetime === undefined ? (kept?.sessionMs ?? 8 * hourMs) : Math.ceil(SessionLifetime / nanosPerMs);
   if (sessionMs < 60_000 || sessionMs > 24 * hourMs) throw invalid("SessionLifetime: must be between 1m and 24h");
   const secret = ClientSecret !== undefined && { clientSecret: ClientSecret };
-  return { issuer, clientId: ClientID, ...secret, scopes: Scopes, sessionMs };
+  return {
+    issuer,
+    clientId: ClientID,
+    ...secret,
+    scopes: Scopes.length > 0 ? Scopes : (kept?.scopes ?? []),
+    sessionMs,
+  };
 }
 
 const longText = boundedString(32_768);

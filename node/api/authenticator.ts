@@ -1,5 +1,5 @@
 import type { X509Certificate } from "node:crypto";
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
@@ -45,6 +45,8 @@ const retryMs = 50;
  * close eventually, because a partitioned manager does not receive grant revocations.
  */
 const maxLeaderlessMs = 15_000;
+/** The routes with which callers can end their own access. */
+const accessChangeUrl = /^(?:\/v[\d.]+)?\/skein\/v1\/(?:login|oidc|access(?:\/[^/?]+)?)$/;
 
 /** Authenticates API clients on TCP, and closes their connections when their grant is revoked or expires. */
 export class ApiAuthenticator {
@@ -55,6 +57,8 @@ export class ApiAuthenticator {
    * CA signed the certificate, and undefined otherwise.
    */
   readonly #adminCallerBySocket = new WeakMap<Socket, Caller | undefined>();
+  /** The response to the latest request on each connection that changes grants or sessions. */
+  readonly #accessChangeBySocket = new WeakMap<Socket, ServerResponse>();
   #checkTimer: NodeJS.Timeout | undefined;
   /**
    * Incrementing this counter forces all grants to be verified again. The counter is incremented whenever there is no
@@ -90,6 +94,11 @@ export class ApiAuthenticator {
     if ("encrypted" in socket) throw unauthenticatedError("a client certificate or bearer token is required");
     requireLocalHostHeader(request);
     return { name: "localhost", role: "admin" };
+  }
+
+  /** Lets the caller of a request such as a logout receive the response, although the request revokes the caller. */
+  trackAccessChange({ method, url = "", socket }: IncomingMessage, response: ServerResponse): void {
+    if (method !== "GET" && accessChangeUrl.test(url)) this.#accessChangeBySocket.set(socket, response);
   }
 
   /** Verifies the certificate once per connection, as dockerd does, because signature checks are slow. */
@@ -195,7 +204,17 @@ export class ApiAuthenticator {
     const rows = [...(this.#options.node.appliedRows()?.grants() ?? [])];
     const versions = new Map(rows.map(({ id, meta }) => [id, meta.version]));
     const isValid = (grant: Grant): boolean => versions.get(grant.id) === grant.meta.version && !this.#isExpired(grant);
-    for (const [socket, { grants }] of this.#sessions) if (![...grants.values()].every(isValid)) socket.destroy();
+    for (const [socket, { grants }] of this.#sessions) if (![...grants.values()].every(isValid)) this.#close(socket);
+  }
+
+  #close(socket: Socket): void {
+    const response = this.#accessChangeBySocket.get(socket);
+    // A response has no socket while an earlier response, such as a log stream, is in progress. A request with an
+    // incomplete body must not take effect after the revocation.
+    if (response?.socket === socket && response.req.complete && !response.headersSent) {
+      response.setHeader("connection", "close");
+      this.#removeSession(socket);
+    } else socket.destroy();
   }
 
   #isExpired({ expiresAt }: Grant): boolean {

@@ -42,6 +42,7 @@ export async function serveRemoteApi(options: RemoteApiOptions): Promise<void> {
       const server = await api.listen(socket, (request) => authenticator.authenticate(request));
       mountLogin(server);
       mountDashboard?.(server);
+      server.on("request", (request, response) => authenticator.trackAccessChange(request, response));
     } catch (error) {
       throw toListenError(error, host);
     }

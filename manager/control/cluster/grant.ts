@@ -5,6 +5,7 @@ import { type Grant, includesPermissions } from "../../../model/cluster/access.t
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { getSessionUser } from "../../../model/cluster/oidc.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
 import { requireSessionSupport } from "../compat/old-managers.ts";
@@ -50,11 +51,14 @@ export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, contex
   };
 }
 
-/** Also ends the sessions of the grant. If `id` is a session, all sessions with the same name end. */
-export function removeGrant(draft: Draft, id: GrantId): CommandResult {
+/** Also ends the sessions of the grant. If `id` is a session, all sessions with the same name or `user` end. */
+export function removeGrant(draft: Draft, id: GrantId, user?: string): CommandResult {
   const removed = requireRow(draft, "grant", id);
   draft.drop("grant", id);
-  endSessions(draft, ({ name, session }) => session?.grantId === id || name === removed.name);
+  endSessions(
+    draft,
+    ({ name, session }) => session?.grantId === id || name === removed.name || getSessionUser(name) === user,
+  );
   return done;
 }
 

@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
-import type { Grant } from "../../../model/cluster/access.ts";
+import type { GrantId } from "../../../base/id.ts";
+import { getSessionUser } from "../../../model/cluster/oidc.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseGrantRequest } from "../../../model/parse/grant-request.ts";
 import { streamBackup } from "../../api/cluster-backup/routes.ts";
@@ -108,20 +109,22 @@ export const clusterCommands = {
         method: "DELETE",
         path: "/skein/v1/access/:name",
         role: "admin",
-        parse: ({ params }, rows) => ({ id: findGrant(rows.view(), params["name"] ?? "").id }),
+        parse: ({ params }, rows) => findRevocation(rows.view(), params["name"] ?? ""),
         respond: respondNoContent,
       },
     ],
     access: "admin",
     audit: { table: "grant", action: "access revoke" },
-    apply: (draft, { id }) => removeGrant(draft, id),
+    apply: (draft, { id, user }) => removeGrant(draft, id, user),
   },
 } satisfies Partial<CoreCommandTable>;
 
 /** Accepts only a full name or ID, so that a prefix cannot revoke the wrong user's access. */
-function findGrant(view: View, name: string): Grant {
+function findRevocation(view: View, name: string): { readonly id: GrantId; readonly user?: string } {
   const grants = [...view.grants()];
   const found = grants.find((row) => row.name === name) ?? grants.find(({ id }) => id === name);
-  if (found === undefined) throw new SkeinError("NOT_FOUND", { kind: "grant for", name });
-  return found;
+  if (found !== undefined) return { id: found.id };
+  const session = grants.find((row) => row.session !== undefined && getSessionUser(row.name) === name);
+  if (session === undefined) throw new SkeinError("NOT_FOUND", { kind: "grant for", name });
+  return { id: session.id, user: name };
 }

@@ -16,12 +16,17 @@ export function convertLoginOptions(view: View): LoginOptions {
 export async function getOidcSettings(rows: ReadBackend): Promise<ApiResponse> {
   const view = rows.view();
   const oidc = view.cluster()?.oidc;
-  const client = oidc && { ClientID: oidc.clientId, Scopes: oidc.scopes, SessionLifetime: oidc.sessionMs * nanosPerMs };
+  const client = oidc && {
+    ClientID: oidc.clientId,
+    HasClientSecret: oidc.clientSecret !== undefined,
+    Scopes: oidc.scopes,
+    SessionLifetime: oidc.sessionMs * nanosPerMs,
+  };
   return json(200, { ...convertLoginOptions(view), ...client } satisfies OidcSettings);
 }
 
 export async function putProvider(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const requested = parseProviderRequest(readJson(call));
+  const requested = parseProviderRequest(readJson(call), manager.view().cluster()?.oidc);
   const { resolveProvider } = await import("../../oidc/provider-client.ts");
   const provider = await resolveProvider(requested);
   return respondWithWarningList(await manager.submit({ kind: "setOidcProvider", provider }, call.signal));

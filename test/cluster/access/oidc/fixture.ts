@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
+import { connect, type TLSSocket } from "node:tls";
 import { expect } from "vitest";
 import { createApi } from "../../../../cli/api/client.ts";
 import { run } from "../../../../cli/run.ts";
@@ -120,6 +121,10 @@ export class SignInFixture {
       JSON.stringify(body),
     );
     return { status: response.statusCode, body: JSON.parse((await text(response)) || "{}") };
+  }
+
+  connect(): TLSSocket {
+    return connect({ host: "127.0.0.1", port: this.api.port, ca: this.#ca });
   }
 
   async stop(): Promise<void> {

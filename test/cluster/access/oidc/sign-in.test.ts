@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { type JWTPayload, SignJWT, UnsecuredJWT } from "jose";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { createAuthorizationRequest, generateSessionToken } from "../../../../client/authorization.ts";
 import type { LoginRequest } from "../../../../model/api/login.ts";
 import { type RunOptions, SignInFixture } from "./fixture.ts";
@@ -59,6 +60,21 @@ test("stores no provider whose issuer differs from its metadata", async () => {
   expect(await swarm.mustAdmin("access oidc")).toMatch(/^Issuer: +none/);
 });
 
+test.each(["logout", "access revoke owner"])(
+  "the leader responds to `%s`, which ends the caller's session",
+  async (line) => {
+    const single = await SignInFixture.start(1);
+    onTestFinished(() => single.stop());
+    const { provider } = single;
+    await single.mustAdmin(`access grant owner --role admin --issuer ${provider.issuer} --claim sub=job`);
+    const aud = await single.mustAdmin("access oidc --format {{.Audience}}");
+    await single.logIn({ environment: { SKEIN_ID_TOKEN: await provider.sign({ sub: "job", aud }) } });
+    expect(await single.inSession(line)).toMatchObject({ exitCode: 0, stderr: "" });
+    expect((await single.inSession("service ls")).stderr).toContain("revoked");
+    expect(await single.inSession("logout")).toMatchObject({ exitCode: 0, stdout: "There is no active session.\n" });
+  },
+);
+
 describe("people", () => {
   beforeEach(async () => {
     await swarm.mustAdmin(`access oidc --issuer ${swarm.provider.issuer} --client-id skein`);
@@ -85,6 +101,7 @@ describe("people", () => {
 
   test.each([
     "access revoke developers:alice@example.com",
+    "access revoke alice@example.com",
     "access grant developers --role view --claim groups=other",
     "access oidc --disable",
   ])("`%s` ends the session", async (line) => {
@@ -102,6 +119,30 @@ describe("people", () => {
     expect(await listSessions()).toBe("developers:alice@example.com");
   });
 
+  test("logout also closes an event stream on the same connection", async () => {
+    const { token } = await startSession({ Authorization: await authorize("alice") });
+    const socket = swarm.connect();
+    const send = (route: string) =>
+      socket.write(`${route} HTTP/1.1\r\nHost: m\r\nAuthorization: Bearer ${token}\r\n\r\n`);
+    send("GET /skein/v1/live");
+    expect(String(await once(socket, "data"))).toContain("200 OK");
+    send("DELETE /skein/v1/login");
+    await once(socket.resume(), "close");
+    expect(await listSessions()).toBe("");
+  });
+
+  test("revoking a user ends the user's sessions of all grants, and no other session", async () => {
+    await swarm.mustAdmin("access grant staff --role view --claim groups=staff");
+    for (const [user, Grant] of [
+      ["alice", "developers"],
+      ["alice", "staff"],
+      ["bob", "staff"],
+    ] as const)
+      expect((await startSession({ Authorization: await authorize(user), Grant })).status).toBe(201);
+    await swarm.mustAdmin("access revoke alice@example.com");
+    expect(await listSessions()).toBe("staff:bob@example.com");
+  });
+
   test("matches only a verified email address", async () => {
     await swarm.mustAdmin("access grant owner --role admin --claim email=alice@example.com");
     expect((await swarm.logIn(as("unverified"))).stderr).toContain("the email address is not verified");
@@ -112,7 +153,7 @@ describe("people", () => {
 
   test("lets the user select among grants that do not include each other", async () => {
     await swarm.mustAdmin("access grant staff --role view --claim groups=staff");
-    expect((await swarm.logIn(as("alice"))).stderr).toContain("select one of developers, staff");
+    expect((await swarm.logIn(as("alice"))).stderr).toContain("select one of developers, staff with --grant");
     expect((await swarm.logIn(as("alice"), "--grant staff")).stdout).toContain("has the role view");
     expect((await swarm.logIn(as("bob"), "--grant developers")).stderr).toContain("no grant named developers matches");
   });
@@ -149,6 +190,27 @@ describe("people", () => {
     expect((await swarm.logIn(as("alice"))).exitCode).toBe(0);
     for (const path of ["/skein/v1/oidc", "/swarm", "/info", "/skein/v1/audit"])
       expect(JSON.stringify((await swarm.leader.request("GET", path)).body)).not.toContain(clientSecret);
+  });
+
+  test("keeps the settings that a change omits, but passes the secret to no other client or issuer", async () => {
+    const settings = { ClientID: "confidential", ClientSecret: clientSecret, Scopes: ["email", "groups"] };
+    await swarm.leader.request("POST", "/skein/v1/oidc", settings);
+    expect(await swarm.mustAdmin("access oidc --session-lifetime 2h")).toMatch(
+      /Client secret: +set\nScopes: +openid email groups\nSession lifetime: +2h/,
+    );
+    await swarm.mustAdmin(`access oidc --issuer ${swarm.provider.issuer} --client-id confidential`);
+    expect((await swarm.logIn(as("alice"))).exitCode).toBe(0);
+    expect(await swarm.mustAdmin("access oidc --client-id skein")).toMatch(/secret: +none\n.*\nSession lifetime: +2h/);
+
+    await swarm.leader.request("POST", "/skein/v1/oidc", settings);
+    const other = await TestProvider.start([swarm.redirectUri]);
+    onTestFinished(() => other.stop());
+    expect((await swarm.admin(`access oidc --issuer ${other.issuer}`)).stderr).toContain(
+      "specify both --issuer and --client-id",
+    );
+    expect(await swarm.mustAdmin(`access oidc --issuer ${other.issuer} --client-id confidential`)).toMatch(
+      /secret: +none/,
+    );
   });
 
   test("tokens and sessions keep working while the provider is down", async () => {
