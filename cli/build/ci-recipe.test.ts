@@ -53,6 +53,33 @@ test("the workflow of the shop deploys and removes a preview without production'
   expect([...cluster.world.state.services()]).toEqual([]);
 });
 
+test("the shop and its previews deploy with production's password in an external secret", async () => {
+  const { directory, cluster, run } = await setUpImageTest();
+  cpSync(join(import.meta.dirname, "../../deploy/examples/shop"), directory, { recursive: true });
+  const file = join(directory, "compose.yml");
+  const external = "db_password: { external: true, name: shop_password }";
+  writeFileSync(file, readFileSync(file, "utf8").replace("db_password:\n    environment: DB_PASSWORD", external));
+  writeFileSync(join(directory, "password"), "hunter2");
+  cluster.enableProxy();
+  cluster.world.mustRun({
+    kind: "addBackupTarget",
+    id: "offsite",
+    target: { url: "/backups", key: "key", credentials: {} },
+  });
+  await run("secret create --label skein.stack=shop shop_password password".split(" "));
+  const environment = { PREVIEW_DB_PASSWORD: "preview", SHOP_HOST: "shop.test", SHOP_TLS: "internal" };
+  for (const [scope, target] of [
+    ["shop", "shop"],
+    ["shop--*", "--preview pr42 shop"],
+  ] as const) {
+    cluster.callAs({ name: "ci", role: "deploy", stacks: [scope] });
+    const { exitCode, stderr } = await run(`stack deploy --resolve-image=never --detach ${target}`.split(" "), {
+      environment,
+    });
+    expect(exitCode, stderr).toBe(0);
+  }
+});
+
 test("a deploy of the shop without the file of its members changes nothing, even in a script", async () => {
   const { directory, cluster, run } = await setUpImageTest();
   cpSync(join(import.meta.dirname, "../../deploy/examples/shop"), directory, { recursive: true });

@@ -9,5 +9,5 @@ services:
         allow: "${PREVIEW_ALLOW:-off}"
 
 secrets:
-  db_password:
+  db_password: !override
     environment: PREVIEW_DB_PASSWORD

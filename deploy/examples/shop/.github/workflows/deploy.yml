@@ -13,6 +13,8 @@ concurrency: deploy-${{ github.event.number || 'main' }}
 jobs:
   deploy:
     if: github.event_name == 'push'
+    # Keep DB_PASSWORD in this environment, and limit it to main. Any branch can read the repository's secrets.
+    environment: production
     # For arm64 servers, use ubuntu-24.04-arm. This runner cannot run their programs during a build.
     runs-on: ubuntu-24.04
     permissions:
@@ -46,8 +48,10 @@ jobs:
 
   # docs/guides/previews.md#preview-every-pull-request lists the grant and the secret.
   preview:
-    # GitHub issues no ID token for a pull request from a fork.
-    if: github.event_name == 'pull_request' && github.event.pull_request.head.repo.full_name == github.repository
+    # GitHub issues no ID token for a pull request from a fork, and passes no Actions secrets to Dependabot.
+    if: >-
+      github.event_name == 'pull_request' && github.event.pull_request.head.repo.full_name == github.repository
+      && github.event.pull_request.user.login != 'dependabot[bot]'
     env:
       PREVIEW: pr${{ github.event.number }}
     runs-on: ubuntu-24.04
