@@ -2,7 +2,7 @@ import { type Api, ignoreNotFound } from "../../client/api/api.ts";
 import { encodeFilters } from "../../client/api/filters.ts";
 import { namespaceLabel } from "../../client/compose/convert/stack-plan.ts";
 import { isStopped } from "../../client/service/convergence.ts";
-import { formatTimeLeft, mayBePreview, previewsPath, sortWithPreviews } from "../../client/stack/previews.ts";
+import { formatTimeLeft, previewsPath, sortWithPreviews } from "../../client/stack/previews.ts";
 import { listRevisions } from "../../client/stack/revisions.ts";
 import type { Service } from "../../model/api/responses.ts";
 import type { PreviewSummary } from "../../model/stack/preview.ts";
@@ -38,12 +38,12 @@ export const list = command({
     const servicesByStack = Map.groupBy(services, (service) => service.Spec.Labels[namespaceLabel] ?? "");
     // Without stopped services and unsuccessful revisions, the output is the same as that of docker.
     const showsStopped = services.some(isStopped);
-    const stacks = [...servicesByStack.keys()];
+    const previews = await listPreviews(api, servicesByStack);
+    const stacks = [...new Set([...servicesByStack.keys(), ...previews.map(({ Name }) => Name)])];
     const statuses = new Map(
       await Promise.all(stacks.map(async (name) => [name, await readStatus(api, name)] as const)),
     );
     const showsStatus = [...statuses.values()].some((status) => status !== "");
-    const previews = stacks.some(mayBePreview) ? await listPreviews(api, stacks) : [];
     const rows = sortWithPreviews(stacks, previews).map((name) => {
       const stackServices = servicesByStack.get(name) ?? [];
       return {
@@ -71,9 +71,10 @@ async function readStatus(api: Api, stack: string): Promise<string> {
   return last === undefined || last.State === "succeeded" ? "" : `revision ${last.Number} ${last.State}`;
 }
 
-async function listPreviews(api: Api, stacks: readonly string[]): Promise<readonly PreviewSummary[]> {
+/** Includes a deployed preview without services, because it keeps its data until it expires. */
+async function listPreviews(api: Api, stacks: ReadonlyMap<string, unknown>): Promise<readonly PreviewSummary[]> {
   const previews = await ignoreNotFound(api.get<readonly PreviewSummary[]>(previewsPath));
-  return previews?.filter(({ Name }) => stacks.includes(Name)) ?? [];
+  return previews?.filter(({ Name, State }) => stacks.has(Name) || State === "deployed" || State === "restoring") ?? [];
 }
 
 function describePreview(preview: PreviewSummary | undefined): Readonly<Record<"Parent" | "Expires" | "URL", string>> {

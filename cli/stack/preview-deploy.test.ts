@@ -53,6 +53,7 @@ test("deploys a preview without standby copies or active schedules, and lists it
   const { exitCode, stdout, stderr } = await deploy("--preview pr42");
   expect(exitCode, stderr).toBe(0);
   expect(stdout).toMatch(/^Preview shop--pr42 expires in .+: http:\/\/pr42.preview.example.com$/m);
+  expect(stdout).toMatch(/^shop--pr42_invoices .* suspended/m);
   expect(getPreview()?.lifetimeMs).toBe(3 * dayMs);
   expect(getSpec("shop--pr42_db")?.Labels).not.toHaveProperty(["skein.standby"]);
   expect(getSpec("shop--pr42_invoices")?.Labels["skein.schedule.suspend"]).toBe("true");
@@ -92,6 +93,12 @@ test("removes a preview with one command", async () => {
   expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Name)).toEqual(["shop_key"]);
 });
 
+test("lists a preview whose services have been removed, because its data remains", async () => {
+  await deploy("--preview pr42");
+  await run("service rm shop--pr42_web shop--pr42_db shop--pr42_invoices");
+  expect((await run("stack ls")).stdout).toMatch(/^shop--pr42 +0 +shop +in /m);
+});
+
 test("counts the certificates of all previews toward one share", async () => {
   writePreviewFile(`x-skein: { http: { host: "\${SKEIN_PREVIEW}-preview.example.com", tls: auto } }`);
   for (const name of ["pr1", "pr2"]) await deploy(`--preview ${name} --detach`);
@@ -102,6 +109,11 @@ describe("isolation", () => {
   test.each([
     ["x-skein: {}", "", "services.web: host shop.example.com lacks the preview's name: set x-skein.http.host"],
     ["x-skein: { http: { host: www.pr42.com } }", "", "host www.pr42.com lacks the preview's name"],
+    [
+      "x-skein: { http: { host: pr42.preview.example.com, redirect-from: www.example.com } }",
+      "",
+      `host www.example.com lacks the preview's name: set x-skein.http.redirect-from to "off"`,
+    ],
     ["ports: ['8080:80']", "", "port 8080 is fixed"],
     ["volumes: ['/srv/uploads:/uploads']", "", "host path /srv/uploads is writable: mount a volume"],
     ["volumes: ['/var/run/docker.sock:/docker.sock:ro']", "", "host path /var/run/docker.sock gives access"],
@@ -254,6 +266,7 @@ describe("access", () => {
     expect((await run("stack ls --format {{.Name}}")).stdout).toBe("shop--pr42\n");
     for (const stack of ["shop", "shop--old", "shop--new"])
       expect((await deploy(`-c other.yml ${stack}`)).stderr).toContain(`lacks permission to deploy stack ${stack}`);
+    expect((await deploy("-c other.yml shop")).stderr).toContain("add --preview NAME");
     expect((await deploy("--preview pr42 blog")).stderr).toContain("lacks permission to deploy previews of stack blog");
     expect((await deploy("--preview pr43 --from-backup")).stderr).toContain("lacks access to stack shop");
     expect((await run("service inspect shop_web")).exitCode).toBe(1);

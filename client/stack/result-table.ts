@@ -81,6 +81,7 @@ function describeStatus(service: Service | undefined, status: StackServiceStatus
   if (State === "held") return "awaiting promotion";
   if (State === "pending" && Effect !== "keep") return "not deployed";
   if (isStopped(service)) return "stopped";
+  if (service.Spec.Labels["skein.schedule.suspend"] === "true") return "suspended";
   if (service.JobStatus !== undefined) return "skein.schedule" in service.Spec.Labels ? "scheduled" : "job";
   const { RunningTasks = 0, DesiredTasks = 0 } = service.ServiceStatus ?? {};
   if (RunningTasks === 0) return "not running";

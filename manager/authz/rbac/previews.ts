@@ -19,6 +19,11 @@ export function withPreviews(caller: Caller, view: StackView | undefined): Calle
   return { ...rest, stacks: [...new Set([...granted, ...added])], grantedStacks: granted };
 }
 
+/** Returns the end of the error message for a caller who lacks access to `stack`. */
+export function getPreviewHint(caller: Permissions, stack: string): string {
+  return coversPreview(caller, { parent: stack }) ? ": to deploy a preview of it, add --preview NAME" : "";
+}
+
 /** A preview with restored backups contains production data, so `STACK--*` does not cover it. */
 export function coversPreview(
   { stacks, grantedStacks: granted = stacks }: Permissions,

@@ -93,7 +93,9 @@ function listHostProblems({ view, stack, preview }: Subject, spec: ServiceSpec):
     // The registered domain does not count, because it is the same for all hosts.
     const subdomains = labels.slice(0, Math.max(1, labels.length - 2));
     const key = label.replace("skein.", "x-skein.");
-    const fix = `set ${key} to a host such as "\${SKEIN_PREVIEW}.preview.${labels.slice(-2).join(".")}"`;
+    const fix = label.endsWith(".redirect-from")
+      ? `set ${key} to "off"`
+      : `set ${key} to a host such as "\${SKEIN_PREVIEW}.preview.${labels.slice(-2).join(".")}"`;
     if (!subdomains.some((each) => `-${each}-`.includes(`-${name}-`)))
       return `host ${host} lacks the preview's name: ${fix}`;
     // A pull request chooses the name, so a preview named www could otherwise take a host that production will need.

@@ -35,7 +35,13 @@ test("a pull request's job signs in, and can build, deploy and remove a preview 
   const deploy = (flags: string) =>
     swarm.user(`stack deploy ${flags}`, { environment: omit(docker.environment, ["DOCKER_HOST"]) });
   const listImages = () => [...getState(swarm.leader).images()].flatMap(({ owners }) => owners);
-  expect(await deploy("shop")).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/lacks .* stack shop\b/) });
+  expect(await deploy("shop")).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/lacks .* stack shop: .* --preview/),
+  });
+  const dryRun = await deploy("--preview pr42 --dry-run shop");
+  expect(dryRun.stdout, dryRun.stderr).toContain("uploads 2 of 2 layers\ncreate  service shop--pr42_web");
+  expect([...getState(swarm.leader).stacks()]).toEqual([]);
   expect(listImages()).toEqual([]);
   docker.takeCalls();
   const { stdout, stderr } = await deploy("--preview pr42 shop");

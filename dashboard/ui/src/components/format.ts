@@ -4,7 +4,8 @@ export function formatTimeSpan(ms: number): string {
   if (seconds < 60) return `${Math.floor(seconds)} s`;
   if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`;
   if (seconds < 172_800) return `${Math.floor(seconds / 3_600)} h`;
-  return `${Math.floor(seconds / 86_400)} days`;
+  // Round to hours first, as the CLI does, so that a period of three days that has just begun is not shown as two.
+  return `${Math.floor(Math.round(seconds / 3_600) / 24)} days`;
 }
 
 /** Formats an RFC 3339 time in the browser's locale and time zone. */

@@ -21,7 +21,7 @@ export interface AvailableLayer {
  * contains only the caller's images, so the result reveals nothing about other stacks. Skein computes each diff ID from
  * the blob itself, so a client cannot register false content for a diff ID.
  */
-export function listAvailableLayers(view: View, stack: string): ReadonlyMap<string, AvailableLayer> {
+export function listAvailableLayers(view: View, stack: string | undefined): ReadonlyMap<string, AvailableLayer> {
   const layers = new Map<string, AvailableLayer>();
   for (const image of view.images()) {
     const nodes = listAvailableImageHolders(view, image);

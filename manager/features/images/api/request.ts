@@ -1,5 +1,6 @@
 import { badRequest } from "../../../../base/error.ts";
 import { asString, getField } from "../../../../base/json.ts";
+import { splitPreviewStack } from "../../../../base/preview.ts";
 import { toPrintable } from "../../../../base/printable.ts";
 import type { MissingLayersRequest, PushImageRequest } from "../../../../model/image/api.ts";
 import { type ImagePlatform, isDigest } from "../../../../model/image/image.ts";
@@ -10,6 +11,7 @@ import { boundedString, list, objectSchema, readDocument, text } from "../../../
 import type { Call } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { coversStack, getDefaultStack } from "../../../authz/rbac/images.ts";
+import { coversPreview, getPreviewHint } from "../../../authz/rbac/previews.ts";
 import { PermissionDeniedError } from "../../../authz/rbac/routes.ts";
 
 /** Returns the `stack` parameter, or undefined if it is absent. Throws FORBIDDEN if the caller may not use that stack. */
@@ -20,8 +22,18 @@ export function parseOptionalStack({ query, caller }: Call): string | undefined 
     throw badRequest(`invalid stack ${quote(stack)}: use at most 63 letters, digits, dots, dashes and underscores`);
   if (coversStack(caller, stack)) return stack;
   throw new PermissionDeniedError(
-    `${caller.name} (role ${caller.role}) lacks permission to use the images of stack ${stack}`,
+    `${caller.name} (role ${caller.role}) lacks permission to use the images of stack ${stack}${getPreviewHint(caller, stack)}`,
   );
+}
+
+/**
+ * Whether the `stack` parameter names a preview that the caller cannot see, but may be about to create. A dry run does
+ * not reserve the name, so reads treat such a stack as empty.
+ */
+export function isUnreservedPreview({ query, caller }: Call): boolean {
+  const stack = query.get("stack") ?? "";
+  const name = splitPreviewStack(stack);
+  return name !== undefined && !coversStack(caller, stack) && coversPreview(caller, name);
 }
 
 /** Returns the stack that a push goes to, or "" for no stack. */

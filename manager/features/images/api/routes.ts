@@ -11,13 +11,13 @@ import type { LocalRoute } from "../../../api/local-route.ts";
 import { coversStack } from "../../../authz/rbac/images.ts";
 import { listImageSummaries } from "./convert.ts";
 import { listAvailableLayers } from "./layers.ts";
-import { parseDiffIds, parseOptionalStack, parseStack } from "./request.ts";
+import { isUnreservedPreview, parseDiffIds, parseOptionalStack, parseStack } from "./request.ts";
 import { uploadLayer, uploadNodeRoute } from "./upload.ts";
 
 export function clusterImageRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/skein/v1/images", "view", async (rows, call) =>
-      json(200, listImageSummaries(rows.view(), parseOptionalStack(call))),
+      json(200, isUnreservedPreview(call) ? [] : listImageSummaries(rows.view(), parseOptionalStack(call))),
     ),
     { method: "POST", path: "/skein/v1/images/missing", role: "deploy", handle: listMissingLayers },
     { ...uploadNodeRoute, isInternal: true },
@@ -30,7 +30,7 @@ export function localImageRoutes(): readonly LocalRoute[] {
 }
 
 async function listMissingLayers(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const layers = listAvailableLayers(manager.view(), parseStack(call));
+  const layers = listAvailableLayers(manager.view(), isUnreservedPreview(call) ? undefined : parseStack(call));
   const response: MissingLayersResponse = { Missing: parseDiffIds(call).filter((diffId) => !layers.has(diffId)) };
   return json(200, response);
 }

@@ -24,6 +24,7 @@ import { getReservedNames, listExtensionLabels, listStackServices } from "../../
 import { parseRegistryAuth } from "../../../api/routes/service-request.ts";
 import { permissionError } from "../../../authz/rbac/errors.ts";
 import { coversStack } from "../../../authz/rbac/images.ts";
+import { getPreviewHint } from "../../../authz/rbac/previews.ts";
 import type { RequestedService, RequestOptions } from "../control/request.ts";
 import { findStackService } from "../history.ts";
 import {
@@ -45,7 +46,8 @@ function createRoute(verb: string, handle: ClusterRoute["handle"]): ClusterRoute
 }
 
 export function requireStackAccess(caller: Caller, stack: string): void {
-  if (!coversStack(caller, stack)) throw permissionError(caller, `permission to deploy stack ${stack}`);
+  if (!coversStack(caller, stack))
+    throw permissionError(caller, `permission to deploy stack ${stack}${getPreviewHint(caller, stack)}`);
 }
 
 async function addPart(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
