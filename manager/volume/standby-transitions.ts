@@ -24,6 +24,7 @@ export interface RefreshResult {
   readonly pausedMs: number;
   readonly pauseDebtMs?: number;
   readonly durationsMs?: readonly number[];
+  readonly missedIntervalMs?: number;
   readonly overrun?: PauseOverrun;
   /** Set if the target now has a newer copy. An error is still possible, such as a failed image pull. */
   readonly capturedAt?: Instant;

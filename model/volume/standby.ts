@@ -58,6 +58,8 @@ export interface Standby {
   readonly pauseDebtMs?: number;
   /** How long the last three refreshes took that replaced or confirmed the copy. */
   readonly durationsMs?: readonly number[];
+  /** The requested interval, from a refresh that has missed it by far until a refresh keeps it. Otherwise 0 or absent. */
+  readonly missedIntervalMs?: number;
   /** Set from a capture that did not fit into `max-pause` until a refresh succeeds. */
   readonly overrun?: PauseOverrun;
   readonly error?: string;

@@ -6,7 +6,7 @@ import type { ReadBackend } from "../../api/backend.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { describeStandbys } from "./api/convert.ts";
 import { renderMetrics } from "./api/metrics.ts";
-import { countFailedPause, describeOverrun, getRefreshDelayMs, predictOverrun } from "./schedule.ts";
+import { countFailedPause, describeOverrun, getRefreshDelayMs, getScheduleState, predictOverrun } from "./schedule.ts";
 import { listSpecWarnings } from "./spec-warnings.ts";
 import { findStandbyProblems } from "./status.ts";
 import { createCluster } from "./test/cluster.ts";
@@ -65,6 +65,22 @@ test("raises the level of the alert about a slow copy when the copy is too old o
   expect([listLevels(0), listLevels(601_000)]).toEqual([["warning"], ["error"]]);
   cluster.refresh({ attemptedAt: leader.now + 1, error: "overrun", overrun: countFailedPause(policy, failed) });
   expect(listLevels(0)).toEqual(["error"]);
+});
+
+test("keeps reporting a slowdown until the requested interval is kept, or changed", () => {
+  const cluster = createCluster();
+  const minute = { ...policy, intervalMs: 60_000 };
+  let attemptedAt = cluster.leader.now;
+  const isReported = [4_500, 2_600, 1_500, 2_600, 1_300, 900, 1_500].map((pausedMs) => {
+    const result = { attemptedAt, capturedAt: attemptedAt, pausedMs };
+    cluster.refresh({ ...result, ...getScheduleState(minute, cluster.active(), result) });
+    attemptedAt += getRefreshDelayMs(minute, cluster.active());
+    return cluster.problems().length > 0;
+  });
+  expect(isReported).toEqual([false, true, true, true, true, false, false]);
+  const slow = { pauseDebtMs: 5_000, missedIntervalMs: 60_000 };
+  expect(report(slow).deploy).toHaveLength(1);
+  expect(report(slow, { "skein.standby": "90s" }).deploy).toEqual([]);
 });
 
 test("no longer names a pause limit that the user has raised", () => {

@@ -118,7 +118,9 @@ export function findSlowdown(policy: StandbyPolicy, standby: Standby, ageMs = 0)
   if (standby.capturedAt === undefined || hasFailedToCopy(standby)) return undefined;
   const [pauseDelayMs, durationMs] = [getPauseDelayMs(policy, standby), getUsualDurationMs(standby)];
   const intervalMs = Math.max(pauseDelayMs, durationMs);
-  if (!isMuchLonger(intervalMs, policy.intervalMs)) return undefined;
+  // With a single threshold, the alert would begin and end with each slightly longer or shorter pause.
+  const isStillSlow = standby.missedIntervalMs === policy.intervalMs && intervalMs > policy.intervalMs;
+  if (!isStillSlow && !isMuchLonger(intervalMs, policy.intervalMs)) return undefined;
   const maxLossMs = Math.max(intervalMs + durationMs, ageMs);
   const loss = `a failover can lose up to ${formatMinutes(maxLossMs)} of writes`;
   const cause =
@@ -127,6 +129,18 @@ export function findSlowdown(policy: StandbyPolicy, standby: Standby, ageMs = 0)
       : "because each refresh takes that long: use faster disks or a faster network, or raise skein.standby";
   const intervals = `every ${formatWaitTime(intervalMs)} instead of every ${formatWaitTime(policy.intervalMs)}`;
   return { maxLossMs, description: `${loss}; refreshes are less frequent than requested, ${intervals}, ${cause}` };
+}
+
+/** Returns the fields of the standby that carry its schedule from one refresh to the next. */
+export function getScheduleState(
+  policy: StandbyPolicy,
+  previous: Standby,
+  result: RefreshResult,
+): Pick<RefreshResult, "pauseDebtMs" | "missedIntervalMs"> {
+  const pauseDebtMs = getPauseDebtMs(previous, result);
+  if (result.capturedAt === undefined) return { pauseDebtMs };
+  const isSlow = findSlowdown(policy, { ...previous, ...result, pauseDebtMs }) !== undefined;
+  return { pauseDebtMs, missedIntervalMs: isSlow ? policy.intervalMs : 0 };
 }
 
 /** Like `findSlowdown`, but also reports a single refresh that is late or has failed, which alerts only at `max-age`. */

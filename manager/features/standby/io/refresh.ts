@@ -39,7 +39,7 @@ import { isReader } from "../../../volume/sidecars.ts";
 import type { RefreshResult } from "../../../volume/standby-transitions.ts";
 import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { getNodeName } from "../replica.ts";
-import { countFailedPause, describeOverrun, getPauseDebtMs, predictOverrun } from "../schedule.ts";
+import { countFailedPause, describeOverrun, getScheduleState, predictOverrun } from "../schedule.ts";
 import { updateFromTarget } from "./copy-checks.ts";
 import { runStep, whileAllowed } from "./port.ts";
 
@@ -295,8 +295,8 @@ export class Refresh {
     const outcome = isPending
       ? { error: previousError, targetFailures }
       : { targetFailures: isTargetFailure ? targetFailures + 1 : 0 };
-    const pauseDebtMs = getPauseDebtMs(this.#standby, result);
-    const event = { kind: "refreshed", ...result, pauseDebtMs, ...outcome } as const;
+    const schedule = getScheduleState(this.#policy, this.#standby, result);
+    const event = { kind: "refreshed", ...result, ...schedule, ...outcome } as const;
     await this.#port.submit({ kind: "noteStandby", standbyId, event }, this.#port.signal);
   }
 }
