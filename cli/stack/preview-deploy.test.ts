@@ -127,6 +127,11 @@ describe("isolation", () => {
       "keeps its data outside the preview",
     ],
     ["", "secrets: { key: !override { external: true, name: shop_key } }", "secret shop_key is not the preview's own"],
+    [
+      "",
+      "networks: { default: { ipam: { config: [{ subnet: 10.177.4.0/24 }] } } }",
+      "10.177.4.0/24: under networks, set",
+    ],
     ["", "secrets: { key: { name: shop_key } }", "secret shop_key has a fixed name"],
     ["", "networks: { default: { external: true, name: shop_default } }", "network shop_default is not the preview's"],
   ])("rejects the settings {%s} and {%s} even for an admin", async (web, rest, message) => {
@@ -159,7 +164,7 @@ describe("isolation", () => {
       `services:
   web: { image: web, ports: ["8080:80"], privileged: true, secrets: [key], volumes: ["data:/data", "/srv:/srv"], ${route} }
 volumes: { data: { external: true } }
-networks: { default: { name: fixed } }
+networks: { default: { name: fixed, ipam: { config: [{ subnet: 10.177.4.0/24 }] } } }
 secrets: { key: { file: preview.key, name: fixed } }`,
     );
     write(
@@ -167,7 +172,7 @@ secrets: { key: { file: preview.key, name: fixed } }`,
       `services:
   web: { ports: !override [80], privileged: !reset null, volumes: ["/srv:/srv:ro"] }
 volumes: { data: !override {} }
-networks: { default: { name: !reset null } }
+networks: { default: { name: !reset null, ipam: !reset null } }
 secrets: { key: { name: !reset null } }`,
     );
     const { exitCode, stderr } = await deploy("--preview pr42 shop");
@@ -192,6 +197,14 @@ secrets: { key: { name: !reset null } }`,
   ])("rejects a later service update with %s", async (flags, message) => {
     await deploy("--preview pr42");
     expect((await run(`service update --detach ${flags} shop--pr42_web`)).stderr).toContain(message);
+  });
+
+  test("rejects a later network with a fixed subnet", async () => {
+    await deploy("--preview pr42");
+    cluster.callAs(pipeline);
+    const label = "--label com.docker.stack.namespace=shop--pr42";
+    const { stderr } = await run(`network create --driver overlay --subnet 10.177.4.0/24 ${label} shop--pr42_back`);
+    expect(stderr).toContain("a preview cannot have a fixed subnet");
   });
 
   test("rejects standby copies, schedules and backups after the deploy", async () => {
@@ -242,6 +255,15 @@ secrets: { key: { name: !reset null } }`,
     expect(await deploy("--preview pr43")).toMatchObject({ exitCode: 0 });
     writePreviewFile("x-skein: { http: { host: pr42.preview.example.com, allow: 192.0.2.1 } }");
     expect((await deploy("--preview pr42 --from-backup")).stderr).toContain("has a volume and backups in stack shop");
+  });
+
+  test("rejects a shared network only in a preview with production's data", async () => {
+    await run("network create --driver overlay --label skein.stack=shop--* mail");
+    writePreviewFile("networks: [mail]", "networks: { mail: { external: true } }");
+    expect(await deploy("--preview pr43")).toMatchObject({ exitCode: 0 });
+    expect((await deploy("--preview pr42 --from-backup")).stderr).toContain(
+      "network mail would let other previews reach",
+    );
   });
 
   test("warns about a production secret's value only if the caller has access to production", async () => {

@@ -15,6 +15,7 @@ import { mtuOption } from "../../../overlay-net/container-networking.ts";
 import { getBlocksInUse } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway } from "../../../overlay-net/ipam/subnet.ts";
 import { allocateVni, ingressVni, meshVni } from "../../../overlay-net/ipam/vni.ts";
+import { getOwner } from "../../authz/rbac/stack-owner.ts";
 import type { Draft } from "../../store/draft.ts";
 import { nameKey } from "../../store/index.ts";
 import { isReleasable, releaseContainer } from "../../store/stopped-containers.ts";
@@ -31,6 +32,8 @@ import { allocateSubnets, rejectHostNetworkOverlap, rejectRangeOutsideSubnet } f
 export function createNetwork(draft: Draft, requested: NetworkSpec, context: Context): CommandResult {
   const spec = withSwarmEncryption(draft, requested);
   rejectUnsupportedDrivers(spec);
+  if (draft.stack(getOwner(spec.Labels))?.preview !== undefined && spec.IPAM.Config.some(({ Subnet }) => Subnet))
+    throw invalid("IPAM.Config: a preview cannot have a fixed subnet, which production may need; omit the subnet");
   const [existing] = draft.find("network", "name", nameKey(spec.Name));
   if (existing !== undefined && isSameStackObject(existing.spec, spec)) {
     // A concurrent deploy created the network first. Leave it unchanged, because `stack deploy` never modifies an

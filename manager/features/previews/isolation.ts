@@ -7,6 +7,7 @@ import { getRouteLabel } from "../../../model/http/route.ts";
 import { isProtected, listLabeledRoutes } from "../../../model/http/serving-route.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { NetworkSpec } from "../../../model/network/network.ts";
 import { classifyMount } from "../../../model/service/mount-kind.ts";
 import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
 import { expandServiceName } from "../../../model/service/volume-name.ts";
@@ -63,6 +64,13 @@ export function listNameProblems(stack: string, kind: string, { Name }: { readon
   return Name.startsWith(`${stack}_`)
     ? []
     : [`${kind} ${Name} has a fixed name: under ${kind}s, set "name: !reset null"`];
+}
+
+/** Only one network can have a subnet, so a preview could block the deploy of production. */
+export function listSubnetProblems({ Name, IPAM }: NetworkSpec): readonly string[] {
+  return IPAM.Config.flatMap(({ Subnet }) =>
+    Subnet ? `network ${Name} has the fixed subnet ${Subnet}: under networks, set "ipam: !reset null"` : [],
+  );
 }
 
 /** The spec may refer to objects by name or by ID. */
@@ -177,6 +185,8 @@ function listReferenceProblems({ view, stack, preview }: Subject, spec: ServiceS
     ),
     ...getNetworks({ spec }).flatMap(({ Target }) => {
       const network = view.network(asId(Target)) ?? view.networkByName(Target);
+      if (preview.parentData !== undefined && network?.spec.Labels[ownerLabel] === scope)
+        return `network ${Target} would let other previews reach the data from --from-backup: declare it under networks as "!override {}"`;
       // The privileges cover the host's network.
       if (network?.kind === "predefined" || isUsable(Target, network?.spec.Labels)) return [];
       return `network ${Target} is not the preview's own: declare it under networks as "!override {}", ${share}`;

@@ -16,7 +16,7 @@ import { done } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import type { Draft } from "../../store/draft.ts";
 import { rejectOldManagers } from "./compat/old-managers.ts";
-import { createIsolationError, listNameProblems, listServiceProblems } from "./isolation.ts";
+import { createIsolationError, listNameProblems, listServiceProblems, listSubnetProblems } from "./isolation.ts";
 import { hasImages, listAwaitedHosts, listOwnVolumes } from "./remains.ts";
 import { toPreviewSpec, toRestoreSpecs } from "./specs.ts";
 
@@ -73,6 +73,7 @@ export function deployPreview(
     ...(["network", "secret", "config"] as const).flatMap((kind) =>
       request[`${kind}s`].flatMap((spec) => listNameProblems(stack, kind, spec)),
     ),
+    ...request.networks.flatMap(listSubnetProblems),
   ];
   if (problems.length > 0) throw createIsolationError(stack, problems);
   const restoreSpecs = isRestoring ? toRestoreSpecs(draft, stack, preview.parent, specs) : undefined;
