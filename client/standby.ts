@@ -36,7 +36,7 @@ export function describeStandby(status: StandbyStatus): string {
 export function describeKeptCopies({ ServiceName, Slot, KeptCopies = [] }: StandbyStatus): readonly string[] {
   return KeptCopies.map(
     ({ Hostname, Volume, CapturedAt, EmptiedVolumes }) =>
-      `${Hostname} keeps a copy from ${CapturedAt}${EmptiedVolumes ? `, before volume ${EmptiedVolumes.join(", ")} became empty` : ""}: to switch to it, run "skein service failover ${ServiceName} --slot ${Slot} --copy ${parseStorageName(Volume) ?? Volume}"`,
+      `${Hostname} keeps a copy from ${CapturedAt}${EmptiedVolumes ? `, before volume ${EmptiedVolumes.join(", ")} lost its data` : ""}: to switch to it, run "skein service failover ${ServiceName} --slot ${Slot} --copy ${parseStorageName(Volume) ?? Volume}"`,
   );
 }
 

@@ -162,7 +162,7 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     await world.untilRunningOn("web", "w2");
     expect(readdirSync(world.path("w2", "uploads"))).toEqual([]);
     await untilAttempted();
-    const [, command] = /uploads became empty.*"skein (.*)"/.exec(await run("service explain db")) ?? [];
+    const [, command] = /uploads lost its data.*"skein (.*)"/.exec(await run("service explain db")) ?? [];
     await run(`${command} --yes`);
     expect(readFileSync(file("uploads", "w2"), "utf8")).toBe("uploads");
     await world.untilRunningOn("web", "w2");
