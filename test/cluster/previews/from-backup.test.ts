@@ -98,6 +98,13 @@ test("runs a new preview's release command on the parent's newest backup, and hi
     disk.volumes.set("shop_data", version);
     expect(await developer.run("backup run shop_app")).toMatchObject({ exitCode: 0 });
   }
+  const [open] = await Promise.all([pipeline.deploy("--preview open"), finishRelease(nodes, "shop--open_app")]);
+  expect(open.exitCode, open.stderr).toBe(0);
+  const admin = await connect(cluster, manager, { name: "root", role: "admin" });
+  expect((await admin.run("backup restore -y --from shop_app --target offsite shop--open_app")).stderr).toContain(
+    "deploy a new preview with --from-backup",
+  );
+  await admin.run("stack rm --detach=false shop--open");
   disk.volumes.set("shop_data", 3);
   disk.failing = "restore";
   expect(await deploy()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("no space left") });

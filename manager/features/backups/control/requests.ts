@@ -79,6 +79,12 @@ export function restoreService(
   command: BackupCommand & { kind: "restoreService" | "recoverService" },
   context: Context,
 ): CommandResult {
+  const { Name, Labels } = requireRow(draft, "service", command.id).spec;
+  const preview = findPreview(draft, Labels);
+  if (preview !== undefined && preview.parentData === undefined)
+    throw precondition(
+      `service ${Name} belongs to a preview that is not protected for production's data: deploy a new preview with --from-backup`,
+    );
   if (command.isDryRun === true) return done;
   const { id, target, backup, repository, slot, nodeId } = command;
   const service = getServingService(requireRow(draft, "service", id));
