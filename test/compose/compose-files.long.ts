@@ -103,9 +103,9 @@ const samples = everyKey
 
 /** The text in the reference that explains each difference. */
 const deliberateKeys: Readonly<Record<string, string>> = {
-  links: "A link sets no start order",
+  links: "A link does not set the start order",
   // Docker Compose omits its default, which is true.
-  "volumes[].bind.create_host_path": "A missing host path is not created",
+  "volumes[].bind.create_host_path": "Skein creates it only if you set `create_host_path`",
 };
 
 const rejectedByCompose = [

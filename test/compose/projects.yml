@@ -19,12 +19,12 @@ interpolation:
         command: [$A, $B, $C, $D, $E, $F, $G, $SET, "${EMPTY:-a}", "${EMPTY-a}", "${NO:-${A}}", "${A:+b}", $$A, $COMPOSE_PROJECT_NAME]
 
 an unknown escape sequence in .env:
-  deliberate: '`"\q"` loses its backslash in `.env`'
+  deliberate: 'In `.env`, Skein removes the backslash'
   .env: A="\q"
   compose.yml: "services: { web: { image: a, command: [$A] } }"
 
 a quoted backslash in a command:
-  deliberate: keeps it in `command`
+  deliberate: In `command`, Skein keeps that backslash
   compose.yml: |
     services: { web: { image: a, command: 'echo "\q"' } }
 
@@ -61,7 +61,7 @@ env_file in the compose format:
   compose.override.yml: "services: { web: { env_file: c.env } }"
 
 env_file in the default format:
-  deliberate: Values are literal
+  deliberate: Skein takes each value literally
   a.env: *env
   compose.yml: "services: { web: { image: a, env_file: a.env } }"
 
@@ -119,7 +119,7 @@ replaced values:
         healthcheck: { disable: true }
 
 an override with empty values:
-  deliberate: An empty value keeps the earlier value
+  deliberate: An empty value in the later file does not clear the earlier value
   compose.yml: *base
   compose.override.yml: "services: { web: { command: , environment: { A: } } }"
 
@@ -129,7 +129,7 @@ an override of a published port:
   compose.override.yml: 'services: { web: { ports: ["127.0.0.1:80:80"] } }'
 
 an override of a secret's target:
-  deliberate: the same secret or config
+  deliberate: the same published port, secret or config
   compose.yml: *base
   compose.override.yml: "services: { web: { secrets: [one] } }"
 
