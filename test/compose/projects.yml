@@ -19,7 +19,7 @@ interpolation:
         command: [$A, $B, $C, $D, $E, $F, $G, $SET, "${EMPTY:-a}", "${EMPTY-a}", "${NO:-${A}}", "${A:+b}", $$A, $COMPOSE_PROJECT_NAME]
 
 an unknown escape sequence in .env:
-  deliberate: 'In `.env`, Skein removes the backslash'
+  deliberate: "In `.env`, Skein removes the backslash"
   .env: A="\q"
   compose.yml: "services: { web: { image: a, command: [$A] } }"
 
