@@ -37,6 +37,12 @@ test("clears the image's entrypoint only if there is a command", () => {
   expect(load(web('entrypoint: ""')).warnings).toEqual([expect.stringContaining("also set command")]);
 });
 
+test.each(["secrets", "configs"])("rejects %s whose later file names an unset variable", (kind) => {
+  const files = [web(`${kind}: [key]`, `${kind}: { key: { environment: LIVE } }`), `${kind}: { key: { environment: TEST } }`];
+  expect(() => load(files, { LIVE: "production" })).toThrow("TEST");
+  expect(load(files, { LIVE: "production", TEST: "test" }).compose[kind].key.value).toBe("test");
+});
+
 test("replaces a tmpfs, device or secret that a later file mounts on the same target", () => {
   const { compose } = load([
     web('tmpfs: /a, devices: ["/dev/a:/dev/x"], secrets: [one]', "secrets: { one: { file: a }, two: { file: a } }"),

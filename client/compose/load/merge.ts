@@ -1,6 +1,7 @@
 import { compareStrings } from "../../text/strings.ts";
 import { resolve } from "../path.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
+import type { FileObject } from "../schema/secret-config.ts";
 import { getCanonicalPath } from "../schema/shorthand-keys.ts";
 import type { Path } from "../source-location.ts";
 import { isMapping, withoutValueAt } from "../tree.ts";
@@ -16,9 +17,21 @@ export function mergeCompose(left: Compose, right: Compose): Compose {
     services: mergeServices(left.services ?? {}, right.services ?? {}),
     networks: deepMerge(left.networks ?? {}, right.networks ?? {}),
     volumes: deepMerge(left.volumes ?? {}, right.volumes ?? {}),
-    secrets: deepMerge(left.secrets ?? {}, right.secrets ?? {}),
-    configs: deepMerge(left.configs ?? {}, right.configs ?? {}),
+    secrets: mergeFileObjects(left.secrets ?? {}, right.secrets ?? {}),
+    configs: mergeFileObjects(left.configs ?? {}, right.configs ?? {}),
   };
+}
+
+type FileObjects = Readonly<Record<string, FileObject>>;
+
+/** If `right` names another variable that is not set, the object must not keep the value of the earlier variable. */
+function mergeFileObjects(left: FileObjects, right: FileObjects): FileObjects {
+  const kept = Object.entries(left).map(([name, object]) => {
+    const { value: _, ...withoutValue } = object;
+    const { environment = object.environment } = right[name] ?? {};
+    return [name, environment === object.environment ? object : withoutValue] as const;
+  });
+  return deepMerge(Object.fromEntries(kept), right);
 }
 
 type Services = Readonly<Record<string, Service>>;
