@@ -452,6 +452,8 @@ export interface Rebalance {
     readonly Auto: boolean;
   };
   readonly Moves: readonly Move[];
+  /** Set if the service cannot be rebalanced now, as in "is being updated". */
+  readonly BlockedReason?: string;
 }
 
 export interface Move {

@@ -36,6 +36,10 @@ export const rebalance = command({
     if (values["dry-run"] === true) return showMoves(context, names);
     const timeoutMs = getTimeoutMs(values);
     return forEachName(context, names, async (name) => {
+      if (values.all === true) {
+        const { BlockedReason } = await context.api.get<Rebalance>(getRebalancePath(name));
+        if (BlockedReason !== undefined) return `${name}: skipped, because it ${BlockedReason}`;
+      }
       await context.api.post(getRebalancePath(name));
       return values.detach === true ? name : `${name}: ${await waitForRebalance(context, name, timeoutMs)}`;
     });

@@ -26,6 +26,7 @@ test("keeps quorum without the non-voter, which stays a non-voter after a restar
   const keepsQuorum = async (node: TestNode) =>
     (await first.request("GET", `/skein/v1/nodes/${getId(node)}/outage`)).body.KeepsMajority;
   expect([await keepsQuorum(first), await keepsQuorum(second)]).toEqual([false, true]);
+  expect((await run(first, "node", "outage", getId(first))).stderr).toContain('run "skein swarm failover" on');
   await second.stop();
   expect((await createConfig(first, "alone")).status).toBe(201);
   const restarted = await cluster.start("m2");

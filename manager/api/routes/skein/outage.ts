@@ -45,7 +45,12 @@ async function getNodeOutage(manager: ManagerBackend, { params, query }: Call): 
   const warnings = await Promise.all(
     (await loadManagerFeatures()).map(async ({ listOutageWarnings }) => listOutageWarnings?.(view, node) ?? []),
   );
-  return json(200, { ...outage, Warnings: warnings.flat() } satisfies answer.Outage);
+  const successor = [...view.nodes()].find((other) => other.manager?.isNonVoter === true && other.id !== node.id);
+  const recovery =
+    successor === undefined || outage.KeepsMajority
+      ? []
+      : [`you would have to run "skein swarm failover" on ${getHostname(successor)} to make it the leader`];
+  return json(200, { ...outage, Warnings: [...recovery, ...warnings.flat()] } satisfies answer.Outage);
 }
 
 function convertOutage(

@@ -1,5 +1,6 @@
 import type * as answer from "../../../../model/api/responses.ts";
 import type { Move, RebalanceStatus } from "../../../../model/service/rebalance.ts";
+import { getRebalanceBlockedReason } from "../../../../model/service/rebalance.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { buildResponse, formatOptionalRfc3339, formatRfc3339 } from "../../convert/meta.ts";
@@ -14,7 +15,12 @@ async function getRebalance(manager: ManagerBackend, call: Call): Promise<ApiRes
   const service = findService(manager.view(), call.params["id"] ?? "");
   const { rebalance: status } = service;
   const moves = manager.moves(service.id).map(convertMove);
-  return json(200, buildResponse<answer.Rebalance>({ Status: status && convertStatus(status), Moves: moves }));
+  const fields = {
+    Status: status && convertStatus(status),
+    Moves: moves,
+    BlockedReason: getRebalanceBlockedReason(service),
+  };
+  return json(200, buildResponse<answer.Rebalance>(fields));
 }
 
 function convertMove({ task, from, to }: Move): answer.Move {
