@@ -38,7 +38,10 @@ test("clears the image's entrypoint only if there is a command", () => {
 });
 
 test.each(["secrets", "configs"])("rejects %s whose later file names an unset variable", (kind) => {
-  const files = [web(`${kind}: [key]`, `${kind}: { key: { environment: LIVE } }`), `${kind}: { key: { environment: TEST } }`];
+  const files = [
+    web(`${kind}: [key]`, `${kind}: { key: { environment: LIVE } }`),
+    `${kind}: { key: { environment: TEST } }`,
+  ];
   expect(() => load(files, { LIVE: "production" })).toThrow("TEST");
   expect(load(files, { LIVE: "production", TEST: "test" }).compose[kind].key.value).toBe("test");
 });
