@@ -223,6 +223,20 @@ secrets: { key: { name: !reset null } }`,
     expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Name)).toContain("sandbox");
   });
 
+  test("schedules production on the nodes of a preview that has an anti-affinity rule against it", async () => {
+    await run("service scale shop_web=0");
+    writePreviewFile("deploy: { mode: global, labels: { skein.affinity: service!=shop_web } }");
+    expect(await deploy("--preview pr42")).toMatchObject({ exitCode: 0 });
+    await run("service scale --detach shop_web=1");
+    expect((await run("service ps --filter desired-state=running --format {{.Node}} shop_web")).stdout).toMatch(/^\w/);
+  });
+
+  test("warns that a preview reserves generic resources", async () => {
+    const gpu = "{ discrete_resource_spec: { kind: gpu, value: 1 } }";
+    writePreviewFile(`deploy: { resources: { reservations: { generic_resources: [${gpu}] } } }`);
+    expect((await deploy("--preview pr42 --detach")).stderr).toContain("shop--pr42_web reserves generic resources");
+  });
+
   test("ignores reservations in a deploy, and rejects them in a service update", async () => {
     writePreviewFile("deploy: { resources: { reservations: { cpus: '0.5', memory: 64M }, limits: { memory: 1G } } }");
     expect(await deploy("--preview pr42")).toMatchObject({ exitCode: 0 });

@@ -81,7 +81,15 @@ export function deployPreview(
   if (restoreSpecs !== undefined && !request.isDryRun) return { warnings: [], previewSpecs: restoreSpecs };
   // Any other caller could use the warning to guess a secret.
   const mayCompare = preview.parentData === undefined && (caller === undefined || coversStack(caller, preview.parent));
-  return { warnings: mayCompare ? listCopiedSecrets(draft, preview, request) : [], previewSpecs: specs };
+  const copiedSecrets = mayCompare ? listCopiedSecrets(draft, preview, request) : [];
+  return { warnings: [...copiedSecrets, ...specs.flatMap(listReservationWarnings)], previewSpecs: specs };
+}
+
+function listReservationWarnings({ Name, TaskTemplate }: ServiceSpec): readonly string[] {
+  if ((TaskTemplate.Resources?.Reservations?.GenericResources ?? []).length === 0) return [];
+  return [
+    `service ${Name} reserves generic resources such as GPUs, which production then lacks for an update or a failover: unless the preview needs them, set "reservations: !reset null" in ${previewFileName}`,
+  ];
 }
 
 function listCopiedSecrets(draft: Draft, { parent }: Preview, { secrets }: PreviewContent): readonly string[] {

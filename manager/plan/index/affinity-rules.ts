@@ -3,6 +3,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { Affinity, AffinityTerm } from "../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { findPreview } from "../../../model/stack/preview.ts";
 import type { AffinityRules, TaskCounter } from "../../../scheduler/affinity.ts";
 
 /** The service and task lookups that are needed to evaluate affinity rules. */
@@ -48,6 +49,9 @@ const noAffinity: Affinity = { needs: [], prefers: [], byReserved: false };
 const noTasks: TaskCounter = { placedOn: () => 0 };
 
 function hasAntiAffinity(view: View, other: Service, service: Service): boolean {
+  // A preview must not keep other stacks off its nodes, where they may have to fail over.
+  const preview = findPreview(view, other.spec.Labels);
+  if (preview !== undefined && preview.id !== findPreview(view, service.spec.Labels)?.id) return false;
   const needs = getServiceSettings(other.spec).affinity?.needs ?? [];
   return needs.some((term) => !term.isTogether && resolveService(view, term)?.id === service.id);
 }
