@@ -35,12 +35,21 @@ export function getRecreatedShare(
   maxSizeRatio: number,
 ): number {
   const current = new Map(after.map((entry) => [entry.path, entry]));
+  const isRenamedTo = ({ path, createdAt }: LargeEntry, to: string): boolean =>
+    current.get(to)?.createdAt === createdAt && current.get(path)?.createdAt !== createdAt;
   const volume = before.find(({ path }) => path === "");
   // A copy to another disk makes every entry new, including the volume itself.
   if (volume === undefined || volume.createdAt !== current.get("")?.createdAt) return 0;
+  // A renamed directory keeps its creation time. An empty directory that takes the place of a database must still count.
+  const renamed = before.filter(({ path, bytes }) =>
+    before.some(
+      (other) => other.path !== path && other.isFile !== true && other.bytes >= bytes / 2 && isRenamedTo(other, path),
+    ),
+  );
   const recreated = before.filter(({ path, bytes, createdAt, isFile }) => {
     const entry = current.get(path);
     if (entry === undefined || entry.createdAt === createdAt || transientPath.test(path)) return false;
+    if (renamed.some((other) => `${path}/`.startsWith(`${other.path}/`))) return false;
     // Many applications save a file by replacing it.
     return isFile !== true || entry.bytes < bytes * maxSizeRatio;
   });
