@@ -83,6 +83,28 @@ test("keeps reporting a slowdown until the requested interval is kept, or change
   expect(report(slow, { "skein.standby": "90s" }).deploy).toEqual([]);
 });
 
+test("dates the alert about stopped refreshes from the last copy", () => {
+  const cluster = createCluster();
+  cluster.leader.now += 60_000;
+  const since = cluster.leader.now;
+  cluster.refresh({ capturedAt: since });
+  cluster.refresh({ attemptedAt: since + 1, error: "overrun", overrun: countFailedPause(policy, failed) });
+  const cause = `a failover loses the writes since ${new Date(since).toISOString()}; overrun`;
+  expect(cluster.problems()).toMatchObject([{ since, cause }]);
+});
+
+test("reports the age of the previous copy while a copy is made on another node", () => {
+  const cluster = createCluster();
+  cluster.refresh();
+  const { id, to } = cluster.active();
+  cluster.setStatus(to, "down");
+  cluster.leader.now += 400_000;
+  cluster.plan();
+  expect(cluster.active().id).not.toBe(id);
+  const [status] = describeStandbys(cluster.state, cluster.service, cluster.leader.now);
+  expect(status.Slowdown?.Message).toContain("7 minutes");
+});
+
 test("no longer names a pause limit that the user has raised", () => {
   const explain = (maxPauseMs: number): string => {
     const overrun = { maxPauseMs, neededMs: 9_000, failedPauses: 0 };

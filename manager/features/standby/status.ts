@@ -143,6 +143,10 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     const freshState = isStalled ? "is not being refreshed" : "is refreshed less often than requested";
     const state = now < staleAt ? (isBlocked ? "cannot be used" : freshState) : "is too old";
     const note = overrun === undefined ? slowdown?.description : describeOverrun(overrun);
+    const reason = error ?? note ?? "a refresh has not finished yet, or is waiting for a node or another operation";
+    const lostSince = isStalled || now >= staleAt ? copy?.capturedAt : undefined;
+    const loss =
+      lostSince === undefined ? "" : `a failover loses the writes since ${new Date(lostSince).toISOString()}; `;
     return [
       {
         id: `standby/${id}/${source.slot}`,
@@ -150,8 +154,8 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
         level: overrun !== undefined || (copy !== undefined && now >= staleAt) ? "error" : "warning",
         about,
         title: copy === undefined ? `${replica} has no standby copy` : `The standby copy of ${replica} ${state}`,
-        cause: error ?? note ?? "a refresh has not finished yet, or is waiting for a node or another operation",
-        since: now < staleAt ? active.meta.createdAt : staleAt,
+        cause: `${loss}${reason}`,
+        since: now < staleAt ? (lostSince ?? active.meta.createdAt) : staleAt,
         command: `skein service explain ${spec.Name}`,
       },
     ];

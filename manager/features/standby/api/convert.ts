@@ -36,7 +36,9 @@ type DescribedState = Omit<ReplicaState, "isBlocked"> & { readonly obstacle: str
 function convertState(view: View, service: Service, state: DescribedState, now: Instant): StandbyStatus {
   const { source, active, copy, error, obstacle } = state;
   const policy = getStandbyPolicy(service.spec);
-  const slowdown = policy && active && !isSourceLost(view, source) ? findLag(policy, active, now) : undefined;
+  // A successor has no copy of its own until its first refresh has finished.
+  const refreshed = active && copy && { ...active, capturedAt: copy.capturedAt };
+  const slowdown = policy && refreshed && !isSourceLost(view, source) ? findLag(policy, refreshed, now) : undefined;
   const to = (copy ?? active)?.to;
   const lostWrites = describeLostWrites(view, service, source.slot);
   const kept = listKeptCopies(view, service, source);

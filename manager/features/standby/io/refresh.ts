@@ -55,7 +55,7 @@ export function findRefreshObstacle(view: View, { id, from, to }: PlacedStandby)
     return "the standby is retired";
   if (getStandbyState(standby) === "installing") return "a failover is using the standby copy";
   const lostId = [from, to].find((nodeId) => isNodeLost(view, nodeId));
-  if (lostId !== undefined) return `node ${getNodeName(view, lostId)} is down`;
+  if (lostId !== undefined) return `the refresh was interrupted by the loss of node ${getNodeName(view, lostId)}`;
   const blocker = findBlocker(view, service, { kind: "refresh", slot: standby.slot });
   return blocker && `the refresh was interrupted by ${blocker.name}`;
 }
