@@ -189,7 +189,10 @@ groups:
           summary: 'The last backup or verification of {{ or $labels.service "the cluster state" }} failed'
           remedy: skein backup runs
       - alert: StandbyDegraded
-        expr: skein_standby_degraded == 1
+        # The first copy may take a while. An alert that has begun, however, lasts until there is a copy.
+        expr: >-
+          skein_standby_degraded == 1
+          or max_over_time(skein_standby_degraded[15m]) == 1 and skein_standby_age_seconds == -1
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -105,6 +105,18 @@ test("reports the age of the previous copy while a copy is made on another node"
   expect(status.Slowdown?.Message).toContain("7 minutes");
 });
 
+test("reports an error while the copy is unusable, and until a raised limit has led to a refresh", () => {
+  const cluster = createCluster();
+  cluster.refresh({ error: "overrun", overrun: { maxPauseMs: 1_000, neededMs: 2_000, failedPauses: 0 } });
+  expect(cluster.problems()).toMatchObject([{ level: "error" }]);
+  cluster.refresh();
+  expect(cluster.problems()).toEqual([]);
+  const pinned = createCluster();
+  pinned.update("constraint=node.hostname==w1");
+  pinned.refresh();
+  expect(pinned.problems()).toMatchObject([{ level: "error", title: "The standby copy of db cannot be used" }]);
+});
+
 test("no longer names a pause limit that the user has raised", () => {
   const explain = (maxPauseMs: number): string => {
     const overrun = { maxPauseMs, neededMs: 9_000, failedPauses: 0 };

@@ -138,8 +138,10 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     if (policy === undefined || active === undefined) return [];
     const staleAt = (copy?.capturedAt ?? active.wantedSince) + policy.maxAgeMs;
     const [overrun, slowdown] = [findOverrun(policy, active), findSlowdown(policy, active)];
-    const isStalled = active.to === undefined || overrun !== undefined;
-    if (now < staleAt && !isStalled && !isBlocked && slowdown === undefined) return [];
+    // A higher limit does not end the problem. Only a successful refresh does.
+    const isStalled = active.to === undefined || active.overrun !== undefined;
+    const isRefreshed = now < staleAt && !isStalled && !isBlocked;
+    if (isRefreshed && slowdown === undefined) return [];
     const freshState = isStalled ? "is not being refreshed" : "is refreshed less often than requested";
     const state = now < staleAt ? (isBlocked ? "cannot be used" : freshState) : "is too old";
     const note = overrun === undefined ? slowdown?.description : describeOverrun(overrun);
@@ -151,7 +153,7 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
       {
         id: `standby/${id}/${source.slot}`,
         // A webhook that has received the warning about a slowdown is notified again only if the level changes.
-        level: overrun !== undefined || (copy !== undefined && now >= staleAt) ? "error" : "warning",
+        level: isRefreshed ? "warning" : "error",
         about,
         title: copy === undefined ? `${replica} has no standby copy` : `The standby copy of ${replica} ${state}`,
         cause: `${loss}${reason}`,
