@@ -323,7 +323,11 @@ describe("access", () => {
     cluster.callAs(pipeline);
     expect((await run("secret create loose preview.key")).stderr).toContain("stack deploy --preview NAME");
     await deploy("--preview pr1");
-    expect((await run("secret create loose preview.key")).stderr).toContain("name it shop--pr1_loose");
+    expect((await run("secret create loose preview.key")).stderr).toContain("stack deploy --preview NAME");
+    const create = "network create --driver overlay";
+    const label = "--label com.docker.stack.namespace=shop--new";
+    expect((await run(`${create} ${label} shop--new_back`)).stderr).toContain("stack deploy --preview NAME");
+    expect((await run(`${create} shop--pr1_back`)).stderr).toContain("--label com.docker.stack.namespace=shop--pr1");
     expect(await run("secret create shop--pr1_loose preview.key")).toMatchObject({ exitCode: 0 });
   });
 

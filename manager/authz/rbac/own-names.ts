@@ -21,7 +21,8 @@ interface NamedObject {
 export function requireOwnStack(caller: Caller, kind: string, object: NamedObject, all: View): void {
   if (caller.stacks === undefined) return;
   const stacks = listWritableStacks(caller);
-  const stack = getStack(kind, object.Labels) || (findStackByPrefix(caller, object.Name) ?? stacks[0] ?? "");
+  const stack =
+    getStack(kind, object.Labels) || (findStackByPrefix(caller, object.Name) ?? listGrantedStacks(caller)[0] ?? "");
   if (!stacks.includes(stack) || isNamedAfter(stack, object.Name, listStacks(all))) {
     requireOwnLabels(caller, kind, object);
     return;
@@ -37,17 +38,19 @@ export function requireOwnStack(caller: Caller, kind: string, object: NamedObjec
 
 export function requireOwnLabels(caller: Caller, kind: string, { Name, Labels }: NamedObject): void {
   if (caller.stacks === undefined) return;
-  const [stacks, stack] = [listWritableStacks(caller), getStack(kind, Labels)];
-  if (stacks.includes(stack)) return;
+  const stack = getStack(kind, Labels);
+  if (listWritableStacks(caller).includes(stack)) return;
   if (isPreviewScope(stack))
     throw permissionError(caller, `permission to change ${kind} ${Name}, which all previews share: ask an admin`);
+  const prefixStack = findStackByPrefix(caller, Name);
+  const stacks = [...new Set([...listGrantedStacks(caller), ...(prefixStack === undefined ? [] : [prefixStack])])];
   if (stacks.length === 0)
     throw permissionError(
       caller,
       `permission to put ${kind} ${Name} outside a preview: deploy it with "skein stack deploy --preview NAME"`,
     );
   const own = `${stacks.length === 1 ? "stack" : "stacks"} ${stacks.join(", ")}`;
-  const label = `${stackLabel}=${findStackByPrefix(caller, Name) ?? stacks[0]}`;
+  const label = `${stackLabel}=${prefixStack ?? stacks[0]}`;
   throw permissionError(
     caller,
     `permission to put ${kind} ${Name} outside ${own}: deploy it with the stack, or create it with --label ${label}`,
@@ -57,6 +60,11 @@ export function requireOwnLabels(caller: Caller, kind: string, { Name, Labels }:
 /** `STACK--*` lets the caller use the objects that previews share, but is not a stack whose objects the caller may change. */
 function listWritableStacks({ stacks = [] }: Caller): readonly string[] {
   return stacks.filter((stack) => !isPreviewScope(stack));
+}
+
+/** Advice names only these stacks, because an existing preview probably belongs to another pull request. */
+function listGrantedStacks({ stacks = [], grantedStacks = stacks }: Caller): readonly string[] {
+  return grantedStacks.filter((stack) => !isPreviewScope(stack));
 }
 
 function getStack(kind: string, labels: Labels): string {

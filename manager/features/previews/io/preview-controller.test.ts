@@ -22,7 +22,7 @@ async function start() {
 }
 
 test("removes a preview when its lifetime has passed since the last deploy", async () => {
-  const { deploy, elect, exists } = await start();
+  const { world, deploy, elect, exists } = await start();
   const { clock } = elect();
   await clock.advance(47 * hourMs);
   await deploy();
@@ -30,6 +30,8 @@ test("removes a preview when its lifetime has passed since the last deploy", asy
   expect(exists()).toBe(true);
   await clock.advance(2_000);
   expect(exists()).toBe(false);
+  const audit = [...world.state.auditBatches()].flatMap(({ changes }) => changes);
+  expect(audit).toContainEqual(expect.objectContaining({ asked: "preview expire shop--pr1" }));
 });
 
 test("keeps a preview for a day after the clock has jumped past its expiry", async () => {

@@ -15,6 +15,7 @@ import { listRemovals } from "../removal.ts";
 const recheckMs = 2_000;
 /** A node that has just returned may still report a volume. */
 const lateReportMs = 30_000;
+const auditName = "preview expiry";
 const volumeRemovalMs = 10 * 60_000;
 
 /** Removes expired previews, and finishes all removals. */
@@ -64,7 +65,7 @@ function createCommandJob(
     failure: "failed to remove a preview; retrying",
     logFields: { stack: id },
     run: async (signal) => {
-      await port.submit({ kind, id }, signal);
+      await port.submit({ kind, id, by: auditName }, signal);
       if (kind === "expirePreview" && port.view().stack(id)?.preview?.removal !== undefined)
         port.log("removing an expired preview", { stack: id });
       // The command changes nothing while an object is in use, so the next plan would repeat it at once.
