@@ -51,10 +51,10 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: values(/(ContainerSpec|HostConfig)\.Isolation$/, undefined, "default"),
   },
   {
-    subject:
-      "Four fields in `inspect`: a task's `Runtime`, its IPAM driver, its container's `RestartPolicy`, and `Endpoint.Spec.Mode` of a service without ports",
+    subject: "Four fields in the output of `inspect`",
     swarm: "absent",
-    skein: "`container`, `default`, `no` and `dnsrr`, in that order",
+    skein:
+      "a task's `Runtime` is `container`, its IPAM driver is `default`, its container's `RestartPolicy` is `no`, and `Endpoint.Spec.Mode` of a service without ports is `dnsrr`",
     reason: "Skein shows the value that is in effect.",
     matches: anyOf(
       values(/^task .*: Spec\.Runtime$/, "container", undefined),
@@ -154,7 +154,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     subject: "`Links` of a task's container on a shared network",
     swarm: "absent",
     skein: "lists the DNS names of the task's stack",
-    reason: "The links keep another stack's container from taking over these names.",
+    reason: "Without the links, the name `db` could resolve to another stack's container that has the hostname `db`.",
     matches: (difference) =>
       onlySkein(/^task-container .*: NetworkSettings\.Networks\.[^.]+\.Links\.\d+$/)(difference) &&
       difference.skein?.startsWith("resolved-by-skein-") === true,
@@ -185,10 +185,11 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: onlySkein(/container .*: NetworkSettings\.Networks\.s\d+-[^.]+\.Gateway$/),
   },
   {
-    subject: "`NetworkID` of a stopped container's other networks, after you disconnect its first network",
-    swarm: "set for every network",
-    skein: "empty for the network that is now first, until the container starts",
-    reason: "Skein reconnects that network so that it provides the default route.",
+    subject:
+      "`NetworkID` of a stopped container on the networks `a` and `b`, after you disconnect its first network, `a`",
+    swarm: "set for `b`",
+    skein: "empty for `b`, until the container starts",
+    reason: "`b` is now the first network, so Skein reconnects `b` to make it provide the default route.",
     matches: onlySwarm(/^container .*: NetworkSettings\.Networks\.[^.]+\.NetworkID$/),
   },
   {
