@@ -51,7 +51,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: values(/(ContainerSpec|HostConfig)\.Isolation$/, undefined, "default"),
   },
   {
-    subject: "Four fields in the output of `inspect`",
+    subject: "Default values of `Runtime`, the IPAM driver, `RestartPolicy` and `Endpoint.Spec.Mode` in `inspect`",
     swarm: "absent",
     skein:
       "a task's `Runtime` is `container`, its IPAM driver is `default`, its container's `RestartPolicy` is `no`, and `Endpoint.Spec.Mode` of a service without ports is `dnsrr`",
@@ -151,7 +151,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     ),
   },
   {
-    subject: "`Links` of a task's container on a shared network",
+    subject: "`Links` of a task's container on a network that is shared with other stacks",
     swarm: "absent",
     skein: "lists the DNS names of the task's stack",
     reason: "Without the links, the name `db` could resolve to another stack's container that has the hostname `db`.",
@@ -185,18 +185,18 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: onlySkein(/container .*: NetworkSettings\.Networks\.s\d+-[^.]+\.Gateway$/),
   },
   {
-    subject:
-      "`NetworkID` of a stopped container on the networks `a` and `b`, after you disconnect its first network, `a`",
-    swarm: "set for `b`",
-    skein: "empty for `b`, until the container starts",
-    reason: "`b` is now the first network, so Skein reconnects `b` to make it provide the default route.",
+    subject: "`NetworkID` in `inspect` of a stopped container, after you disconnect the first of its two networks",
+    swarm: "set for the remaining network",
+    skein: "empty for the remaining network, until the container starts",
+    reason:
+      "Skein reconnects the remaining network to give it the default route. The engine sets the ID at the next start.",
     matches: onlySwarm(/^container .*: NetworkSettings\.Networks\.[^.]+\.NetworkID$/),
   },
   {
-    subject: "A task with published ports and no network",
+    subject: "Network of a task whose service publishes ports, but has no `--network`",
     swarm: "on `bridge`",
     skein: "on `skein_gateway`",
-    reason: "The routing mesh forwards published ports to the task's mesh address.",
+    reason: "The task needs an address that the routing mesh can forward to, and gets that address on `skein_gateway`.",
     matches: anyOf(
       onlySkein(/^task-container .*: NetworkSettings\.Networks\.skein_gateway\./),
       onlySwarm(/^task-container .*: NetworkSettings\.(Networks\.bridge\.|\w+$)/),
@@ -204,9 +204,10 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
   },
   {
     subject: "`/etc/hosts` of a task on several networks",
-    swarm: "the engine's file",
-    skein: "a bind mount",
-    reason: "The hostname must resolve to the address of `eth0`.",
+    swarm: "written by Docker Engine",
+    skein: "written by Skein, and bind-mounted into the container",
+    reason:
+      "The hostname must resolve to the address of `eth0`, but the engine would list all addresses in random order.",
     matches: ({ path, skein, swarm }) => {
       if (/^task-container .*: HostsPath$/.test(path)) return skein?.includes("/skein/worker/") === true;
       const rest = splitList(skein).filter((mount) => !mount.includes('"/etc/hosts"'));
