@@ -147,7 +147,7 @@ const cases: Readonly<Record<string, Case>> = {
       return service({}, { Networks: names.map((Target) => ({ Target })) });
     },
   ],
-  "Ports and network attachments of a service, times its tasks": [
+  "Size of a service's ports and network attachments, multiplied by its number of tasks": [
     limits.serviceEndpointBytesMax,
     (bytes) => {
       const Ports = createPorts(1_000);
