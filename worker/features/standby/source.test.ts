@@ -90,15 +90,19 @@ describe.runIf(hasMountNamespaces)("a refresh", () => {
 
 describe.runIf(hasMountNamespaces)("the first refresh after a restart", () => {
   async function refresh(source: StandbySource): Promise<void> {
-    await source.stage(operation, signal);
-    expect((await source.capture(operation, signal)).error).toBe("");
+    // Makes all files count as settled. A refresh always copies a file that has just changed.
+    const now = vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 60_000);
+    try {
+      await source.stage(operation, signal);
+      expect((await source.capture(operation, signal)).error).toBe("");
+    } finally {
+      now.mockRestore();
+    }
   }
 
   async function stopAfterRefresh() {
     const { root, source, restart } = await createSource([healthy]);
-    // Makes all files count as settled.
-    const now = vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 60_000);
-    await refresh(source).finally(() => now.mockRestore());
+    await refresh(source);
     await source.suspend();
     const [copy, file] = ["data/rows", ".versions-1"].map((path) => `${root}/skein-standby-s1/_data/${path}`);
     const { ctimeMs } = statSync(copy);
