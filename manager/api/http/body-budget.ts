@@ -13,7 +13,7 @@ interface Claim {
   readonly bytes: number;
 }
 
-/** Limits the total size of the request bodies in memory. One user gets half, so a stalled upload blocks nobody else. */
+/** Limits the total size of the request bodies in memory. One user gets half, so a stalled upload blocks no other user. */
 export class BodyBudget {
   readonly #bytesMax: number;
   readonly #granted = new Set<Claim>();

@@ -12,7 +12,7 @@ interface EvictionLimits {
 }
 
 /**
- * Selects the archives to delete: those that have expired or whose preview is gone, and as many more as the budget
+ * Selects the archives to delete: expired archives, archives of removed previews, and as many more as the budget
  * requires. The stack that uses the most space loses the oldest archive of its largest service, so a crash loop cannot
  * displace other logs.
  */
