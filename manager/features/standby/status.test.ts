@@ -28,6 +28,17 @@ function listDelays(pausesMs: readonly number[]): readonly number[] {
   });
 }
 
+/** Fails over from w1 while that node is down, and then brings the node back. */
+function failOverAndReturn(cluster): void {
+  cluster.refresh();
+  const { id } = cluster.active();
+  cluster.setStatus("w1", "down");
+  cluster.start(id);
+  cluster.end(id);
+  cluster.setStatus("w1", "ready");
+  cluster.settle();
+}
+
 test("keeps the interval after an occasional long pause", () => {
   expect(new Set(listDelays([4_000, 200, 200, 200, 2_300, 200, 2_300, 200]))).toEqual(new Set([60_000]));
 });
@@ -117,13 +128,7 @@ test("does not attribute the old copies of a later failover to the return of a r
   cluster.run({ kind: "takeOver", nodeId: asId("m1"), manager: { raftId: 3, address: "m1" }, lost: [asId("w1")] });
   for (const node of ["w1", "w2"]) cluster.setStatus(node, "ready");
   cluster.leader.now += 1_000;
-  cluster.refresh();
-  const { id } = cluster.active();
-  cluster.setStatus("w1", "down");
-  cluster.start(id);
-  cluster.end(id);
-  cluster.setStatus("w1", "ready");
-  cluster.settle();
+  failOverAndReturn(cluster);
   const kinds = findProblems(cluster.state, cluster.leader.now).map((problem) => problem.id.split("/")[0]);
   expect(kinds).toContain("lost-writes");
   expect(kinds).not.toContain("replaced-manager");
@@ -132,13 +137,7 @@ test("does not attribute the old copies of a later failover to the return of a r
 test("treats a removed old copy that returns with a restored disk as an old copy again", () => {
   const cluster = createCluster();
   const findCopy = () => cluster.state.volume(volumeId(asId("w1"), "data"));
-  cluster.refresh();
-  const { id } = cluster.active();
-  cluster.setStatus("w1", "down");
-  cluster.start(id);
-  cluster.end(id);
-  cluster.setStatus("w1", "ready");
-  cluster.settle();
+  failOverAndReturn(cluster);
   const { storeId, decidedAt } = findCopy();
   cluster.node("w1").volumes.clear();
   cluster.settle();
