@@ -33,6 +33,11 @@ export function findOrInstallShellcheck(): Promise<string> {
   return findOrInstall("shellcheck", "shellcheck");
 }
 
+/** Returns the directory of a `python3` that has recent versions of the shop's libraries. Debian's are older than pip's. */
+export async function installShopPython(): Promise<string> {
+  return dirname(await install("gunicorn", "gunicorn>=25.3", "sqlalchemy>=2"));
+}
+
 /** Returns the paths of the MongoDB server and its tools. */
 export async function findOrInstallMongodb(): Promise<readonly string[]> {
   const tools = dirname(await findOrInstall("mongodump", "mongo-tools"));
@@ -48,11 +53,11 @@ async function find(program: string): Promise<string> {
   return (await attempt(["sh", "-c", `command -v ${program}`])).stdout.trim();
 }
 
-async function install(name: string, spec: string): Promise<string> {
+async function install(name: string, ...specs: readonly string[]): Promise<string> {
   const prefix = `${cacheDirectory}/${name}`;
   const binary = `${prefix}/bin/${name}`;
   if (existsSync(binary)) return binary;
   if ((await find("micromamba")) === "") throw new Error(`failed to install ${name}: put micromamba on the PATH`);
-  await run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", spec]);
+  await run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", ...specs]);
   return binary;
 }

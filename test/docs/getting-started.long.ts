@@ -215,7 +215,8 @@ describe("recipes", () => {
   test("the workflow deploys a migration with a restricted token", async () => {
     const settings = "SKEIND_HOST=tcp://0.0.0.0:2376\nSKEIND_TLSVERIFY=1\n";
     await lab.hosts.sh("m1", "cat >>/etc/default/skeind; systemctl restart skeind; skein node ls", settings);
-    writeFileSync(`${lab.directory}/app/migrations/002-notes.sql`, "alter table orders add note text;");
+    const migration = `alter table orders add note text, add options jsonb default '{"gift":false,"tax":"7%"}';`;
+    writeFileSync(`${lab.directory}/app/migrations/002-notes.sql`, migration);
     const workflow = parse(readFileSync(`${lab.directory}/.github/workflows/deploy.yml`, "utf8"));
     // The lab has no issuer, so a token replaces the session. browser-sign-in.long.ts runs the sign-in step.
     await lab.run(`token=$(skein access grant ci --role deploy --stack shop --token); set -a; . ~/plain.env

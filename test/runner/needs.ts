@@ -31,6 +31,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "cli/ssh/test/server.ts": ["ssh", "sshd", "login shell"],
   "dashboard/ui/test/browser.ts": ["chromium"],
   "deploy/examples/monitoring/test/prometheus.ts": ["prometheus", "socat"],
+  "deploy/examples/shop-libraries.long.ts": ["root"],
   "deploy/release/install-script.test.ts": ["curl"],
   "deploy/setup/debian-haproxy.ts": ["Debian mirror"],
   "deploy/try/test/image.ts": ["mmdebstrap", "Debian mirror", "curl"],
