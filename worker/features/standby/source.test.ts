@@ -38,7 +38,7 @@ async function createSource(states: readonly (typeof healthy)[]) {
   const store = { paused: new Set<string>(), save: async () => undefined };
   const host = { engine, clock: { monotonic: () => minutes * 60_000 }, isRestoringVolume: () => false };
   const restart = () => new StandbySource(host, new PauseLeases(engine, store, { purpose: "", limitHint: "" }));
-  return { engine, root, source: restart(), restart };
+  return { engine, root, store, passMinute: () => minutes++, source: restart(), restart };
 }
 
 describe.runIf(hasMountNamespaces)("a refresh", () => {
@@ -51,6 +51,15 @@ describe.runIf(hasMountNamespaces)("a refresh", () => {
       expect(engine.calls.join()).toMatch(new RegExp(`${state.Status}(,healthy)+,pause db,unpause db$`));
     },
   );
+
+  test("does not count the time after the unpause as part of the pause", async () => {
+    const { engine, store, passMinute, source } = await createSource([healthy]);
+    await source.stage(operation, signal);
+    vi.spyOn(store, "save").mockImplementation(async () => void passMinute());
+    const unpause = engine.unpause.bind(engine);
+    vi.spyOn(engine, "unpause").mockImplementation((id) => unpause(id).finally(passMinute));
+    expect(await source.capture(operation, signal)).toEqual({ pausedMs: 60_000, error: "" });
+  });
 
   test("neither pauses the task nor waits for its health check in the live mode", async () => {
     const { engine, source } = await createSource([starting]);

@@ -155,12 +155,14 @@ export class StandbySource {
     // A backup may have paused the task since `stage`, or a new task may have started.
     if (await this.#waitUntilPausable(writers.running, signal)) return await this.capture(operation, signal);
     let pausedAt: number | undefined;
-    const getPausedMs = (): number =>
-      pausedAt === undefined || writers.running.length === 0 ? 0 : Math.ceil(clock.monotonic() - pausedAt);
+    let pausedMs = 0;
+    const onResumed = (): void => {
+      if (pausedAt !== undefined && writers.running.length > 0) pausedMs = Math.ceil(clock.monotonic() - pausedAt);
+    };
     try {
       const listings = await this.#leases.whilePaused(
         writers.running,
-        { maxMs: maxPauseMs, signal },
+        { maxMs: maxPauseMs, signal, onResumed },
         async (paused) => {
           pausedAt = clock.monotonic();
           const results = [];
@@ -168,7 +170,6 @@ export class StandbySource {
           return results;
         },
       );
-      const pausedMs = getPausedMs();
       if ((await this.#listWriters(names, serviceId)).all !== writers.all)
         return { pausedMs, error: "a container started or stopped while the volumes were being copied" };
       // Without a paused task, only a second listing shows that nothing else has changed the files.
@@ -178,7 +179,6 @@ export class StandbySource {
       this.#capture = createCapture(captureId, listings);
       return { pausedMs, error: "", ...(await readWatchedPaths(operation, volumes, listings)) };
     } catch (error) {
-      const pausedMs = getPausedMs();
       signal.throwIfAborted();
       await this.#freeSpaceAfter(error, id);
       return { pausedMs, error: getErrorMessage(error) };

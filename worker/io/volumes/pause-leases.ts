@@ -22,9 +22,11 @@ interface LeaseOptions {
   readonly queue?: KeyedQueue | undefined;
 }
 
-interface PauseLimits {
+interface PauseOptions {
   readonly maxMs: number;
   readonly signal: AbortSignal;
+  /** Marks the end of the pause. The cleanup that follows can take seconds on a busy disk. */
+  readonly onResumed?: () => void;
 }
 
 const execRetry = { attempts: 50, delayMs: 100 } as const;
@@ -52,7 +54,7 @@ export class PauseLeases {
   /** Runs `work` while the containers are paused. Throws if any container was unpaused before `work` had finished. */
   async whilePaused<Result>(
     containerIds: readonly string[],
-    limits: PauseLimits,
+    options: PauseOptions,
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     if (containerIds.some((id) => this.#containerIdsPausedByJobs.has(id)))
@@ -60,8 +62,8 @@ export class PauseLeases {
     // Queue for the containers in a fixed order, so that two callers cannot wait for each other.
     const queueFor = ([id, ...others]: readonly string[]): Promise<Result> =>
       id === undefined
-        ? this.#runPaused(containerIds, limits, work)
-        : this.#queue.run(id, limits.signal, () => queueFor(others));
+        ? this.#runPaused(containerIds, options, work)
+        : this.#queue.run(id, options.signal, () => queueFor(others));
     return await queueFor([...new Set(containerIds)].sort());
   }
 
@@ -93,7 +95,7 @@ export class PauseLeases {
 
   async #runPaused<Result>(
     containerIds: readonly string[],
-    { maxMs, signal }: PauseLimits,
+    { maxMs, signal, onResumed }: PauseOptions,
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     const pauses = new Map<string, Pause>();
@@ -117,6 +119,7 @@ export class PauseLeases {
       result = await abortable(pendingWork, pauseSignal);
     } finally {
       const results = await Promise.all([...pauses].map(([id, pause]) => this.#unpause(id, pause)));
+      onResumed?.();
       stayedPaused = results.every((wasPaused) => wasPaused);
       for (const id of containerIds) this.#containerIdsPausedByJobs.delete(id);
       await pendingWork?.catch(() => undefined); // Wait for `work` to stop. Ignore its error here, because it has already been thrown above.
