@@ -39,6 +39,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "ingress/io/failure-matrix.test.ts": kernelNeeds, // Destroying a connection needs CAP_NET_ADMIN.
   "ingress/io/haproxy-updates.test.ts": ["all capabilities if root"],
   "ingress/io/lua-sources.test.ts": ["luacheck"],
+  "ingress/io/retry-after.test.ts": ["curl"],
   "ingress/io/test/harness.ts": ["haproxy"],
   "manager/features/ingress/acme/io/test/servers.ts": ["pebble"],
   "manager/features/ingress/acme/io/dns-orders.test.ts": ["knot"],
