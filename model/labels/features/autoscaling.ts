@@ -69,7 +69,8 @@ export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): v
 /**
  * Returns the requested spec with the replica count that takes effect. `service` is the service being updated. An
  * autoscaled service keeps its current count if the request omits the count, or if the requested count equals either
- * the current count or the previously requested count. For a deploy, that is the count in the previous file.
+ * the current count or the previously requested count. For a deploy, that is the count in the previous file,
+ * unless the service was scaled to zero, from where the autoscaler never raises it.
  */
 export function applyRequestedReplicas(
   spec: ServiceSpec,
@@ -86,7 +87,7 @@ export function applyRequestedReplicas(
   const scale = service !== undefined && parseAutoscale(service.spec) !== undefined ? service.scale : undefined;
   const requestedReplicas = spec.Mode.Replicated?.Replicas;
   const inFile = scale?.inFile ?? scale?.asked;
-  const previousReplicas = isDeploy ? inFile : scale?.asked;
+  const previousReplicas = isDeploy && currentReplicas !== 0 ? inFile : scale?.asked;
   const keepsCurrentReplicas =
     currentReplicas !== undefined &&
     (requestedReplicas === undefined ||

@@ -280,6 +280,14 @@ describe("manual change", () => {
     ]);
   });
 
+  test("that suspends autoscaling ends with the next deploy of a file that has a count", async () => {
+    const file = { web: "skein.autoscale=1..9 replicas=2" };
+    await cluster.deploy(file);
+    cluster.updateService("web", "replicas=0");
+    await cluster.deploy(file);
+    expect(cluster.getService("web").spec.Mode.Replicated?.Replicas).toBe(2);
+  });
+
   test("does not hide that the default rollback also undoes the last deploy", async () => {
     for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
     cluster.updateService("web", "env=FIX=1");
