@@ -36,7 +36,7 @@ export async function inspectDisk(volume: VolumeLocation, fstab?: string): Promi
 /** Throws PRECONDITION if the volume's disk is not mounted, or if the caller needs the data of a replaced disk. */
 export async function requireDisk(name: string, volume: VolumeLocation, { needsData = false } = {}): Promise<void> {
   const { kind, mountPoint } = (await inspectDisk(volume)) ?? {};
-  const fix = 'mount it, or see "Volumes on their own disk" in the volume guide';
+  const fix = 'mount it, or see "Volumes on their own disk" in the volume reference';
   if (kind === "unmounted") throw precondition(`the disk of volume ${name} is not mounted at ${mountPoint}: ${fix}`);
   if (kind === "replaced" && needsData)
     throw precondition(`the disk of volume ${name} was replaced by an empty disk at ${mountPoint}: ${fix}`);
