@@ -51,10 +51,10 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: values(/(ContainerSpec|HostConfig)\.Isolation$/, undefined, "default"),
   },
   {
-    subject: "Default values of `Runtime`, the IPAM driver, `RestartPolicy` and `Endpoint.Spec.Mode` in `inspect`",
+    subject: "Some default values in `inspect`",
     swarm: "absent",
     skein:
-      "a task's `Runtime` is `container`, its IPAM driver is `default`, its container's `RestartPolicy` is `no`, and `Endpoint.Spec.Mode` of a service without ports is `dnsrr`",
+      "Task: `Runtime: container` and the IPAM driver `default`. Container: `RestartPolicy: no`. Service without ports: `Endpoint.Spec.Mode: dnsrr`.",
     reason: "Skein shows the value that is in effect.",
     matches: anyOf(
       values(/^task .*: Spec\.Runtime$/, "container", undefined),
@@ -74,23 +74,29 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
         : path.endsWith(": Status.PortStatus.Ports") && swarm === `${skein}, ${skein}`,
   },
   {
-    subject: "Tasks of a job's earlier runs",
-    swarm: "removed for a global job, and kept with the desired state `complete` for a replicated job",
-    skein: "kept with their logs, with the desired state `shutdown`",
-    reason: "Skein keeps these tasks like any other task history, up to the history limit.",
+    subject: "Tasks of a global job's earlier runs",
+    swarm: "removed",
+    skein: "kept with their logs",
+    reason: "Skein keeps these tasks like any other task history.",
     matches: (difference, step) => {
       const { path, skein, swarm } = difference;
       if (getServiceWithLogDifference(difference, step).includes("-job")) return includesAll(skein, swarm);
-      if (/^task \S+-job\d+\.(manager|worker): history$/.test(path)) return swarm === undefined;
-      const isReplicatedJob = /^task \S+(-job\d+|_migrate)\.\d+: history$/.test(path);
-      return isReplicatedJob && skein?.replaceAll("/shutdown", "/complete") === swarm;
+      return /^task \S+-job\d+\.(manager|worker): history$/.test(path) && swarm === undefined;
     },
   },
   {
-    subject: "Task history of a slot that `service scale` removes",
-    swarm: "the earlier tasks stay until the next update",
-    skein: "removed with the slot",
-    reason: "`service ps` and `service logs` show only the slots that exist.",
+    subject: "Desired state of tasks from a replicated job's earlier runs",
+    swarm: "`complete`",
+    skein: "`shutdown`",
+    reason: "Skein treats these tasks like any other task history.",
+    matches: ({ path, skein, swarm }) =>
+      /^task \S+(-job\d+|_migrate)\.\d+: history$/.test(path) && skein?.replaceAll("/shutdown", "/complete") === swarm,
+  },
+  {
+    subject: "Task history of the removed replicas, after you scale down",
+    swarm: "kept until the next update",
+    skein: "deleted with the replicas",
+    reason: "`service ps` and `service logs` show only the replicas that exist.",
     matches: (difference, step) => {
       const { path, skein, swarm } = difference;
       const [, service = getServiceWithLogDifference(difference, step), field] =
@@ -131,9 +137,9 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: onlySkein(/^task-container .*: (Config\.StopTimeout|HostConfig\.MemoryReservation)$/),
   },
   {
-    subject: "DNS query for a `--hostname` that tasks on several nodes share",
-    swarm: "all of these tasks",
-    skein: "the tasks on the client's node, if it has any",
+    subject: "DNS lookup of a `--hostname` that several tasks use",
+    swarm: "returns all of these tasks",
+    skein: "returns only those on the client's node, or all if none runs there",
     reason:
       "Docker Engine's embedded DNS server resolves local containers first. Service names and aliases return all tasks.",
     matches: ({ path, skein, swarm = "" }) =>
@@ -142,19 +148,25 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
       swarm.split(", ").some((record) => record === skein),
   },
   {
-    subject: "The labels, `Dns` and `DnsOptions` of a task's container, and the `DriverOpts` of any container",
-    swarm: "only the values that you have set",
-    skein: "also `skein.*` entries and Skein's resolver",
-    reason: "Skein uses these fields to configure the container, because it has only the engine's public API.",
-    matches: onlySkein(
-      /^task-container .*: (Config\.Labels\.skein\.|HostConfig\.Dns(Options)?\.)|container .*\.DriverOpts\.skein\./,
-    ),
+    subject: "Labels of a task's container, and `DriverOpts` of any container",
+    swarm: "no `skein.*` entries",
+    skein: "include `skein.*` entries",
+    reason: "Skein configures containers through the engine's public API.",
+    matches: onlySkein(/^task-container .*: Config\.Labels\.skein\.|container .*\.DriverOpts\.skein\./),
+  },
+  {
+    subject: "`Dns` and `DnsOptions` of a task's container",
+    swarm: "your values",
+    skein: "your values and those for Skein's resolver",
+    reason: "Skein's resolver answers queries for service names.",
+    matches: onlySkein(/^task-container .*: HostConfig\.Dns(Options)?\./),
   },
   {
     subject: "`Links` of a task's container on a network that is shared with other stacks",
     swarm: "absent",
-    skein: "lists the DNS names of the task's stack",
-    reason: "Without the links, the name `db` could resolve to another stack's container that has the hostname `db`.",
+    skein: "one link for each DNS name in the stack, such as `db`",
+    reason:
+      "A link makes Docker Engine pass queries for `db` to Skein, even if another stack's container has that hostname.",
     matches: (difference) =>
       onlySkein(/^task-container .*: NetworkSettings\.Networks\.[^.]+\.Links\.\d+$/)(difference) &&
       difference.skein?.startsWith("resolved-by-skein-") === true,
@@ -185,11 +197,10 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: onlySkein(/container .*: NetworkSettings\.Networks\.s\d+-[^.]+\.Gateway$/),
   },
   {
-    subject: "`NetworkID` in `inspect` of a stopped container, after you disconnect the first of its two networks",
-    swarm: "set for the remaining network",
-    skein: "empty for the remaining network, until the container starts",
-    reason:
-      "Skein reconnects the remaining network to give it the default route. The engine sets the ID at the next start.",
+    subject: "`NetworkID` of a stopped container's second network, after you disconnect its first network",
+    swarm: "set",
+    skein: "empty until the container starts",
+    reason: "Skein moves the default route to the second network by reconnecting it, which clears the ID.",
     matches: onlySwarm(/^container .*: NetworkSettings\.Networks\.[^.]+\.NetworkID$/),
   },
   {
@@ -215,11 +226,18 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     },
   },
   {
-    subject: "`Containers` and `Peers` of `network inspect`",
-    swarm: "`Containers` includes an `lb-NAME` endpoint, and `Peers` lists the gossip members",
-    skein: "there is no such endpoint, and `Peers` appears only with `--verbose`",
-    reason: "Skein uses neither a load balancer sandbox nor a gossip protocol.",
-    matches: onlySwarm(/^network .*: (Containers\.lb-|Peers\.)/),
+    subject: "`lb-NAME` endpoint in `network inspect`",
+    swarm: "listed under `Containers`",
+    skein: "absent",
+    reason: "Skein has no load balancer sandbox.",
+    matches: onlySwarm(/^network .*: Containers\.lb-/),
+  },
+  {
+    subject: "`Peers` in `network inspect`",
+    swarm: "lists the gossip members",
+    skein: "shown only with `--verbose`",
+    reason: "Skein has no gossip protocol.",
+    matches: onlySwarm(/^network .*: Peers\./),
   },
 ];
 
