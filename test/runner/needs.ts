@@ -30,6 +30,7 @@ export const labNeeds: readonly Need[] = [...kernelNeeds, "lab packages", "docke
 export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "cli/ssh/test/server.ts": ["ssh", "sshd", "login shell"],
   "dashboard/ui/test/browser.ts": ["chromium"],
+  "deploy/examples/monitoring/alert-continuity.test.ts": ["prometheus"],
   "deploy/examples/monitoring/test/prometheus.ts": ["prometheus", "socat"],
   "deploy/examples/shop-libraries.long.ts": ["root"],
   "deploy/release/install-script.test.ts": ["curl"],

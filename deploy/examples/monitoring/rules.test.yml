@@ -153,16 +153,26 @@ tests:
         exp_samples: [{ labels: '{alertname="OutOfMemory"}', value: 1 }]
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 25m, exp_samples: [] }
 
+  - name: fires for an OOM kill before the task's first scrape
+    interval: 1m
+    input_series:
+      - { series: 'skein_task_oom_kills_total{service="web", task="web.1", node="w1"}', values: _x30 1x40 }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 35m
+        exp_samples: [{ labels: '{alertname="OutOfMemory"}', value: 1 }]
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 55m, exp_samples: [] }
+
   - name: keeps firing for a standby until it has a copy
     interval: 1m
     input_series:
-      - { series: 'skein_standby_degraded{service="db"}', values: 1x4 0x10 }
-      - { series: 'skein_standby_age_seconds{service="db"}', values: -1x9 10x5 }
+      - { series: 'skein_standby_degraded{service="db"}', values: 1x4 0x15 }
+      - { series: 'skein_standby_age_seconds{service="db"}', values: -1x9 10x10 }
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 8m
         exp_samples: [{ labels: '{alertname="StandbyDegraded"}', value: 1 }]
-      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 12m, exp_samples: [] }
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 17m, exp_samples: [] }
 
   - name: fires for an hour after a failed deploy
     interval: 1m

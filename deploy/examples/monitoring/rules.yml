@@ -1,4 +1,7 @@
 # `severity` is the urgency: act on "critical" immediately and on "warning" the same day.
+#
+# Only the leader reports cluster-wide metrics. So that a leader change resolves no alert, the rules for these metrics
+# drop the label `instance`, and bridge the election with `keep_firing_for`, which needs Prometheus 2.42 or later.
 groups:
   - name: cluster
     rules:
@@ -15,13 +18,15 @@ groups:
           sum(skein_manager_reachable) <= floor(count(skein_manager_reachable) / 2) + 1
           and count(skein_manager_reachable) > 2
         for: 1m
+        keep_firing_for: 1m
         labels: { severity: critical }
         annotations:
           summary: "Only {{ $value }} managers are reachable; one more failure will cause loss of quorum"
           remedy: skein node ls
       - alert: ManagerAway
-        expr: skein_manager_reachable == 0
+        expr: max without (instance) (skein_manager_reachable == 0)
         for: 2m
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "Manager {{ $labels.node }} is unreachable, or its disk is full"
@@ -33,8 +38,9 @@ groups:
           summary: "Manager {{ $labels.instance }} is locked and needs the unlock key"
           remedy: "Run skein swarm unlock on {{ $labels.instance }}"
       - alert: NodeDown
-        expr: swarm_manager_nodes{state="down"} > 0
+        expr: max without (instance) (swarm_manager_nodes{state="down"} > 0)
         for: 2m
+        keep_firing_for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} node(s) are down"
@@ -59,6 +65,7 @@ groups:
       - alert: TasksMissing
         expr: sum by (service) (skein_service_tasks_running) < sum by (service) (skein_service_tasks_desired)
         for: 5m
+        keep_firing_for: 1m
         labels: { severity: critical }
         annotations:
           summary: "Service {{ $labels.service }} has fewer running tasks ({{ $value }}) than desired"
@@ -73,38 +80,46 @@ groups:
           and sum by (service) (changes(skein_service_tasks_running[15m])) > 2
           and on (service) skein_service_tasks_desired and on (service) skein_service_tasks_desired offset 15m
         for: 15m
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "Tasks of service {{ $labels.service }} are failing repeatedly"
           remedy: "skein service ps {{ $labels.service }}"
       - alert: UpdateFailed
-        expr: skein_service_update_failed == 1
+        expr: max without (instance) (skein_service_update_failed == 1)
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "The update of service {{ $labels.service }} failed"
           remedy: "skein service ps {{ $labels.service }}"
       - alert: RolledBack
         expr: time() - max by (service) (skein_service_automatic_rollback_timestamp_seconds) < 3600
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "An update of service {{ $labels.service }} failed and was rolled back within the last hour"
           remedy: "skein service history {{ $labels.service }}"
       - alert: DeployFailed
         expr: time() - max by (stack) (skein_stack_last_failure_timestamp_seconds) < 3600
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "A deploy or rollback of stack {{ $labels.stack }} failed within the last hour"
           remedy: "skein stack history {{ $labels.stack }}"
       - alert: JobFailed
-        expr: skein_job_last_run{outcome=~"failed|missed"} == 1
+        expr: max without (instance) (skein_job_last_run{outcome=~"failed|missed"} == 1)
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "The last run of job {{ $labels.service }} did not succeed (outcome: {{ $labels.outcome }})"
           remedy: "skein service logs {{ $labels.service }}"
       - alert: OutOfMemory
+        # The second line finds a kill before the task's first scrape, after which the counter does not increase.
         expr: >-
           sum by (service) (increase(skein_task_oom_kills_total[15m])) > 0
+          or sum by (service) (skein_task_oom_kills_total unless last_over_time(skein_task_oom_kills_total[1h] offset 15m)) > 0
           or time() - max by (service) (skein_service_oom_exit_timestamp_seconds) < 900
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "Service {{ $labels.service }} reached its memory limit and had processes OOM-killed"
@@ -115,6 +130,7 @@ groups:
       - alert: CertificateExpiresSoon
         expr: skein_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         for: 10m
+        keep_firing_for: 1m
         labels: { severity: critical }
         annotations:
           summary: "The certificate {{ $labels.certificate }} has expired, or expires within a week"
@@ -122,6 +138,7 @@ groups:
       - alert: CertificateOrderFailed
         expr: skein_certificate_order_failed == 1
         for: 15m
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "Skein cannot obtain or renew the certificate for {{ $labels.certificate }}"
@@ -129,6 +146,7 @@ groups:
       - alert: ProxyDown
         expr: skein_proxy_up == 0
         for: 1m
+        keep_firing_for: 1m
         labels: { severity: critical }
         annotations:
           summary: "The HTTP proxy on {{ $labels.node }} is not running"
@@ -138,6 +156,7 @@ groups:
           sum by (service, route) (rate(skein_route_responses_5xx_total[5m]))
           / sum by (service, route) (rate(skein_route_requests_total[5m])) > 0.05
         for: 5m
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the responses of {{ $labels.service }} have a 5xx status"
@@ -151,19 +170,22 @@ groups:
           max by (node) (skein_machine_disk_used_bytes)
           / max by (node) (skein_machine_disk_size_bytes > 0) > 0.9
         for: 10m
+        keep_firing_for: 1m
         labels: { severity: critical }
         annotations:
           summary: "The Docker Engine disk on {{ $labels.node }} is {{ $value | humanizePercentage }} full"
           remedy: "Run docker system df on {{ $labels.node }}"
       - alert: DiskExhausted
-        expr: skein_node_disk_full == 1
+        expr: max without (instance) (skein_node_disk_full == 1)
         for: 1m
+        keep_firing_for: 1m
         labels: { severity: critical }
         annotations:
           summary: "Node {{ $labels.node }} cannot accept new tasks: no space or inodes left in {{ $labels.directory }}"
           remedy: "Run docker system df on {{ $labels.node }}"
       - alert: NodeCondition
-        expr: skein_node_condition{condition!="disk-full"} == 1
+        expr: max without (instance) (skein_node_condition{condition!="disk-full"} == 1)
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.node }} has the condition {{ $labels.condition }}"
@@ -177,13 +199,15 @@ groups:
           summary: "Manager {{ $labels.instance }} has no disk space left for the Raft log"
           remedy: "Run df -h /var/lib/skein on {{ $labels.instance }}"
       - alert: BackupTooOld
-        expr: skein_backup_overdue == 1
+        expr: max without (instance) (skein_backup_overdue == 1)
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: 'There is no recent backup of {{ or $labels.service "the cluster state" }}'
           remedy: "Run skein backup runs to see why backups fail"
       - alert: BackupFailed
-        expr: skein_backup_failed == 1 or skein_backup_verify_failed == 1
+        expr: max without (instance) (skein_backup_failed == 1 or skein_backup_verify_failed == 1)
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: 'The last backup or verification of {{ or $labels.service "the cluster state" }} failed'
@@ -191,9 +215,11 @@ groups:
       - alert: StandbyDegraded
         # The first copy may take a while. An alert that has begun, however, lasts until there is a copy.
         expr: >-
-          skein_standby_degraded == 1
-          or max_over_time(skein_standby_degraded[15m]) == 1 and skein_standby_age_seconds == -1
+          max without (instance) (skein_standby_degraded) == 1
+          or max without (instance) (max_over_time(skein_standby_degraded[15m])) == 1
+          and max without (instance) (skein_standby_age_seconds) == -1
         for: 1m
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "The standby copy of {{ $labels.service }}.{{ $labels.slot }} is missing, outdated or unusable"
@@ -203,6 +229,7 @@ groups:
           max by (node) (skein_machine_memory_bytes)
           / max by (node) (skein_machine_memory_size_bytes) > 0.9
         for: 15m
+        keep_firing_for: 1m
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.node }} is using {{ $value | humanizePercentage }} of its memory"
