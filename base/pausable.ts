@@ -12,6 +12,16 @@ export function complete<Result>(work: Pausable<Result>): Result {
   }
 }
 
+/** Throws the signal's reason instead of starting or resuming the computation after the signal has aborted. */
+export function* stopOnAbort<Result>(work: Pausable<Result>, signal: AbortSignal | undefined): Pausable<Result> {
+  for (;;) {
+    signal?.throwIfAborted();
+    const step = work.next();
+    if (step.done === true) return step.value;
+    yield;
+  }
+}
+
 /** Like `Array.map`, but can be paused after each item. */
 export function* mapPausably<Item, Result>(items: Iterable<Item>, map: (item: Item) => Result): Pausable<Result[]> {
   const results: Result[] = [];

@@ -422,7 +422,7 @@ describe("a long planning cycle", () => {
   let attempts: number;
 
   /** Resolves during a pause of a command that writes the secret "first", pauses, and then writes the secret "last". */
-  async function startLongCommand(): Promise<{ readonly result: Promise<unknown> }> {
+  async function startLongCommand(requestSignal = signal): Promise<{ readonly result: Promise<unknown> }> {
     loop.stop();
     await run;
     let elapsedMs = 0;
@@ -445,7 +445,7 @@ describe("a long planning cycle", () => {
     const features = [...managerFeatures, { commands: { long } }];
     loop = getLoop({ features, clock: { ...realClock, monotonic: () => realClock.monotonic() + elapsedMs } });
     run = loop.run();
-    const result = loop.submit({ kind: "long" } as unknown as Command, signal); // Only this test defines the command.
+    const result = loop.submit({ kind: "long" } as unknown as Command, requestSignal); // Only this test defines the command.
     await paused.promise;
     return { result };
   }
@@ -467,6 +467,16 @@ describe("a long planning cycle", () => {
     loop.stop();
     await expect(result).rejects.toMatchObject({ code: "NO_LEADER" });
     expect(listSecrets()).toEqual([]);
+  });
+
+  test("stops a command whose request is aborted during a pause, and discards its writes", async () => {
+    const request = new AbortController();
+    const { result } = await startLongCommand(request.signal);
+    const next = loop.submit(secret("next"), signal);
+    request.abort(new Error("timed out"));
+    await expect(result).rejects.toThrow("timed out");
+    await next;
+    expect([listSecrets(), attempts]).toEqual([["next"], 1]);
   });
 
   test("starts again if the state changes during a pause", async () => {

@@ -54,8 +54,8 @@ interface QueuedInput {
   readonly resolve: (result: CommandResult) => void;
   readonly reject: (error: unknown) => void;
   /**
-   * True if the caller has aborted its request. An aborted input is dropped, unless a planning cycle is already
-   * processing it.
+   * True if the caller has aborted its request. An aborted input is dropped, unless a planning cycle has already
+   * applied it.
    */
   isAborted: boolean;
   readonly isOwn: boolean;
@@ -129,7 +129,7 @@ export class LeaderLoop {
 
   /** Resolves when the command is committed. Throws SkeinError, or the signal's reason. */
   submit(command: Command, signal: AbortSignal): Promise<CommandResult> {
-    return this.#enqueue({ kind: "command", command }, signal);
+    return this.#enqueue({ kind: "command", command, signal }, signal);
   }
 
   /**

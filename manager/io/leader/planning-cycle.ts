@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { invalid, SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
-import type { Pausable } from "../../../base/pausable.ts";
+import { type Pausable, stopOnAbort } from "../../../base/pausable.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Change } from "../../../model/cluster/view.ts";
@@ -18,7 +18,8 @@ import type { State } from "../../store/state.ts";
 
 /** An input to the leader's planning cycle. */
 export type Input =
-  | { readonly kind: "command"; readonly command: Command }
+  /** If the signal aborts before the command has been applied completely, the command's writes are discarded. */
+  | { readonly kind: "command"; readonly command: Command; readonly signal?: AbortSignal }
   | { readonly kind: "observation"; readonly observation: Observation };
 
 /** The result of applying one input. The result takes effect only when the cycle's Raft entry is committed. */
@@ -217,6 +218,7 @@ type ApplyOptions = Pick<CycleOptions, "context" | "onInternalError"> & { readon
 function* applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions): Pausable<Outcome> {
   const outcome = yield* tryApplyInput(draft, input, options);
   if (outcome.kind === "done" || input.kind !== "command" || input.command.by === undefined) return outcome;
+  if (outcome === abortedOutcome) return outcome;
   const { by, askedFrom } = input.command;
   const author = { by, ...(askedFrom !== undefined && { askedFrom }) };
   const reason = outcome.error.message;
@@ -235,7 +237,10 @@ function* tryApplyInput(
 ): Pausable<Outcome> {
   const subDraft = createDraft(draft);
   try {
-    const result = input.kind === "command" ? yield* executePausably(subDraft, input.command, context) : noResult;
+    const result =
+      input.kind === "command"
+        ? yield* stopOnAbort(executePausably(subDraft, input.command, context), input.signal)
+        : noResult;
     if (input.kind === "observation") observe(subDraft, input.observation, context);
     for (const change of subDraft.changes()) {
       // Add only the size of the item that this input appended to the audit record. All commands in a cycle append to
@@ -246,6 +251,8 @@ function* tryApplyInput(
     mergeDraft(draft, subDraft);
     return { kind: "done", result };
   } catch (error) {
+    if (input.kind === "command" && input.signal?.aborted === true && error === input.signal.reason)
+      return abortedOutcome;
     if (error instanceof SkeinError) return { kind: "refused", error };
     // Discard the changes made by this input instead of crashing. After a crash, the client would retry the same input
     // and crash one manager after another.
@@ -259,5 +266,11 @@ function toRejection(internalError: Error): Outcome {
   const reason = `internal error, nothing was changed: ${internalError.message}`;
   return { kind: "refused", error: new SkeinError("INTERNAL", { reason }, internalError) };
 }
+
+/** The caller has already received the signal's reason. */
+const abortedOutcome: Outcome = {
+  kind: "refused",
+  error: new SkeinError("UNAVAILABLE", { reason: "the request was aborted" }),
+};
 
 const noResult: CommandResult = { warnings: [] };

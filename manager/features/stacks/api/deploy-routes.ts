@@ -1,7 +1,7 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { invalid, SkeinError } from "../../../../base/error.ts";
 import { runInSlices } from "../../../../base/io/slices.ts";
-import { flatMapPausably, mapPausably, type Pausable } from "../../../../base/pausable.ts";
+import { flatMapPausably, mapPausably, type Pausable, stopOnAbort } from "../../../../base/pausable.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
@@ -52,7 +52,7 @@ export function requireStackAccess(caller: Caller, stack: string): void {
 
 async function addPart(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   requireStackAccess(call.caller, getIdParameter(call));
-  await runInSlices(parseContent(readDocument(contentSchema, readJson(call))));
+  await runInSlices(stopOnAbort(parseContent(readDocument(contentSchema, readJson(call))), call.signal));
   const ID = manager
     .getComponent(createPartStore)
     .add({ stack: getIdParameter(call), user: call.caller.name }, call.body);
@@ -64,7 +64,7 @@ async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse>
   const options = parseOptions(call, request);
   const owner = { stack: options.id, user: call.caller.name };
   return await manager.getComponent(createPartStore).use(owner, request.Parts ?? [], async (parts) => {
-    const command = await runInSlices(toDeployCommand(manager, options, request, parts));
+    const command = await runInSlices(stopOnAbort(toDeployCommand(manager, options, request, parts), call.signal));
     return await submit(manager, call, command);
   });
 }
