@@ -62,7 +62,7 @@ export interface ManagerFeature extends Pick<Feature, "getSpecWarnings">, Outage
   /** Checks a resolved spec against the cluster state before the spec is stored. Throws, or returns warnings. */
   readonly checkService?: (draft: Draft, spec: ServiceSpec, check: ServiceCheck) => readonly string[];
   /** Returns the warnings of `checkService` that come from measurements. A stack revision reports them as notes. */
-  readonly listMeasuredCosts?: (view: View, spec: ServiceSpec, id: ServiceId) => readonly string[];
+  readonly listMeasuredCosts?: (view: View, spec: ServiceSpec, id: ServiceId, now: Instant) => readonly string[];
   /** Throws if the node must not be removed without `--force`. */
   readonly checkNodeRemoval?: (view: View, id: NodeId) => void;
   /** Discards the work that was in progress in an older state, after `swarm restore` or `--force-new-cluster`. */

@@ -25,6 +25,7 @@ export interface RefreshResult {
   readonly pauseDebtMs?: number;
   readonly durationsMs?: readonly number[];
   readonly missedIntervalMs?: number;
+  readonly slowSince?: Instant;
   readonly overrun?: PauseOverrun;
   /** Set if the target now has a newer copy. An error is still possible, such as a failed image pull. */
   readonly capturedAt?: Instant;

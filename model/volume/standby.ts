@@ -60,6 +60,8 @@ export interface Standby {
   readonly durationsMs?: readonly number[];
   /** The requested interval, from a refresh that has missed it by far until a refresh keeps it. Otherwise 0 or absent. */
   readonly missedIntervalMs?: number;
+  /** The start of the refresh that has set `missedIntervalMs`. Otherwise 0 or absent. */
+  readonly slowSince?: Instant;
   /** Set from a capture that did not fit into `max-pause` until a refresh succeeds. */
   readonly overrun?: PauseOverrun;
   readonly error?: string;

@@ -25,6 +25,6 @@ export const managerFeature: ManagerFeature = {
   channels: { [standbyDataChannel]: authorizeData },
   explainOutage,
   checkNodeRemoval: rejectRemovalWithCopy,
-  checkService: (draft, spec, { service }) => listSpecWarnings(draft, spec, service?.id),
+  checkService: (draft, spec, { service, context }) => listSpecWarnings(draft, spec, service?.id, context.now),
   listMeasuredCosts: listCostWarnings,
 };

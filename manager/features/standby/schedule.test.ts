@@ -15,15 +15,16 @@ const policy = { intervalMs: 10_000, maxPauseMs: 5_000, maxAgeMs: 600_000, mode:
 const failed = { error: "overrun", attemptedAt: 1 } as Standby; // The functions under test read only these fields.
 
 /** Returns what the user sees after a refresh with this result, if the next deploy has these labels. */
-function report(result: object, labels: Readonly<Record<string, string>> = {}) {
+function report(result: object, labels: Readonly<Record<string, string>> = {}, ageMs = 0) {
   const cluster = createCluster();
   const { state, service, leader } = cluster;
   cluster.refresh({ attemptedAt: leader.now, capturedAt: leader.now, ...result });
+  leader.now += ageMs;
   const spec = { ...service.spec, Labels: { ...service.spec.Labels, ...labels } };
   return {
     explain: describeStandby(assertPresent(describeStandbys(state, service, leader.now)[0], "the status")),
     alerts: cluster.problems().map(({ title, cause }) => `${title}: ${cause}`),
-    deploy: listSpecWarnings(state, spec, service.id),
+    deploy: listSpecWarnings(state, spec, service.id, leader.now),
   };
 }
 
@@ -34,6 +35,27 @@ test.each([
   const text = expect.stringMatching(pattern);
   expect(report(result)).toEqual({ explain: text, alerts: [text], deploy: [text] });
   expect(report(result, { "skein.standby": "5m" }).deploy).toEqual([]);
+});
+
+test("says everywhere that a failover loses more when a slow copy is also late", () => {
+  const text = expect.stringContaining("can lose up to 7 minutes of writes");
+  expect(report({ pauseDebtMs: 7_500 }, {}, 420_000)).toEqual({ explain: text, alerts: [text], deploy: [text] });
+});
+
+test("dates the alert about a slowdown from the first slow refresh", () => {
+  const cluster = createCluster();
+  const minute = { ...policy, intervalMs: 60_000 };
+  const refresh = (pausedMs: number): number => {
+    cluster.leader.now += 300_000;
+    const result = { attemptedAt: cluster.leader.now, capturedAt: cluster.leader.now, pausedMs };
+    cluster.refresh({ ...result, ...getScheduleState(minute, cluster.active(), result) });
+    return result.attemptedAt;
+  };
+  for (let round = 0; round < 2; round += 1) {
+    refresh(0);
+    const [since] = [refresh(6_000), refresh(6_000)];
+    expect(cluster.problems()).toMatchObject([{ level: "warning", since }]);
+  }
 });
 
 test.each([{ pauseDebtMs: 5_000 }, { durationsMs: [900_000, 900_000] }, { durationsMs: [1_000, 1_000, 900_000] }])(
@@ -169,5 +191,7 @@ test("warns about a live copy of a database", () => {
     "skein.standby=1m",
     "skein.standby.mode=live",
   ]);
-  expect(listSpecWarnings(createCluster().state, spec, undefined)).toEqual([expect.stringContaining("may not start")]);
+  expect(listSpecWarnings(createCluster().state, spec, undefined, 0)).toEqual([
+    expect.stringContaining("may not start"),
+  ]);
 });

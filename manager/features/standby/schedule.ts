@@ -110,18 +110,15 @@ function formatMinutes(ms: number): string {
   return `${minutes} minute${minutes === 1 ? "" : "s"}`;
 }
 
-/**
- * Returns undefined unless the refreshes succeed, but much less often than the policy requests. The loss is at least
- * `ageMs`.
- */
-export function findSlowdown(policy: StandbyPolicy, standby: Standby, ageMs = 0): Slowdown | undefined {
+/** Returns undefined unless the refreshes succeed, but much less often than the policy requests. */
+export function findSlowdown(policy: StandbyPolicy, standby: Standby, now: Instant): Slowdown | undefined {
   if (standby.capturedAt === undefined || hasFailedToCopy(standby)) return undefined;
   const [pauseDelayMs, durationMs] = [getPauseDelayMs(policy, standby), getUsualDurationMs(standby)];
   const intervalMs = Math.max(pauseDelayMs, durationMs);
   // With a single threshold, the alert would begin and end with each slightly longer or shorter pause.
   const isStillSlow = standby.missedIntervalMs === policy.intervalMs && intervalMs > policy.intervalMs;
   if (!isStillSlow && !isMuchLonger(intervalMs, policy.intervalMs)) return undefined;
-  const maxLossMs = Math.max(intervalMs + durationMs, ageMs);
+  const maxLossMs = Math.max(intervalMs + durationMs, now - standby.capturedAt);
   const loss = `a failover can lose up to ${formatMinutes(maxLossMs)} of writes`;
   const cause =
     pauseDelayMs >= durationMs
@@ -136,17 +133,18 @@ export function getScheduleState(
   policy: StandbyPolicy,
   previous: Standby,
   result: RefreshResult,
-): Pick<RefreshResult, "pauseDebtMs" | "missedIntervalMs"> {
+): Pick<RefreshResult, "pauseDebtMs" | "missedIntervalMs" | "slowSince"> {
   const pauseDebtMs = getPauseDebtMs(previous, result);
   if (result.capturedAt === undefined) return { pauseDebtMs };
-  const isSlow = findSlowdown(policy, { ...previous, ...result, pauseDebtMs }) !== undefined;
-  return { pauseDebtMs, missedIntervalMs: isSlow ? policy.intervalMs : 0 };
+  if (findSlowdown(policy, { ...previous, ...result, pauseDebtMs }, result.capturedAt) === undefined)
+    return { pauseDebtMs, missedIntervalMs: 0, slowSince: 0 };
+  return { pauseDebtMs, missedIntervalMs: policy.intervalMs, slowSince: previous.slowSince || result.attemptedAt };
 }
 
 /** Like `findSlowdown`, but also reports a single refresh that is late or has failed, which alerts only at `max-age`. */
 export function findLag(policy: StandbyPolicy, standby: Standby, now: Instant): Slowdown | undefined {
   const ageMs = now - (standby.capturedAt ?? now);
-  const slowdown = findSlowdown(policy, standby, ageMs);
+  const slowdown = findSlowdown(policy, standby, now);
   const usualMs = Math.max(policy.intervalMs, getUsualDurationMs(standby));
   if (slowdown !== undefined || !isMuchLonger(ageMs, usualMs)) return slowdown;
   const cause = hasFailedToCopy(standby) ? "the last refresh has failed" : "the next refresh has not finished yet";

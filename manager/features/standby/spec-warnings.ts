@@ -1,3 +1,4 @@
+import type { Instant } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -16,7 +17,12 @@ import { isDatabaseDirectory } from "../../volume/writers.ts";
 import { describeOverrun, findOverrun, findSlowdown } from "./schedule.ts";
 
 /** Returns the obstacles to standby copies that follow from a new spec, so that a deploy can print them. */
-export function listSpecWarnings(view: View, spec: ServiceSpec, id: ServiceId | undefined): readonly string[] {
+export function listSpecWarnings(
+  view: View,
+  spec: ServiceSpec,
+  id: ServiceId | undefined,
+  now: Instant,
+): readonly string[] {
   const sources = getNodeVolumeSources(spec.TaskTemplate);
   const others = [...new Set(sources.flatMap((source) => [...view.servicesMounting(source)]))]
     .filter((other) => other.id !== id && other.removedAt === undefined)
@@ -36,7 +42,7 @@ export function listSpecWarnings(view: View, spec: ServiceSpec, id: ServiceId | 
       describeSlowHealthCheck(spec, policy),
       describeLiveDatabase(spec, policy),
     );
-  if (id !== undefined) warnings.push(...listCostWarnings(view, spec, id));
+  if (id !== undefined) warnings.push(...listCostWarnings(view, spec, id, now));
   return [...new Set(warnings.filter((warning) => warning !== undefined))];
 }
 
@@ -98,13 +104,13 @@ function describeLiveDatabase(spec: ServiceSpec, { mode }: StandbyPolicy): strin
 }
 
 /** Applies the measurements of the earlier refreshes to the new policy. */
-export function listCostWarnings(view: View, spec: ServiceSpec, id: ServiceId): readonly string[] {
+export function listCostWarnings(view: View, spec: ServiceSpec, id: ServiceId, now: Instant): readonly string[] {
   const policy = getStandbyPolicy(spec);
   if (policy === undefined) return [];
   for (const standby of view.standbys()) {
     if (standby.serviceId !== id || standby.retiredAt !== undefined) continue;
     const overrun = findOverrun(policy, standby);
-    const cost = overrun === undefined ? findSlowdown(policy, standby)?.description : describeOverrun(overrun);
+    const cost = overrun === undefined ? findSlowdown(policy, standby, now)?.description : describeOverrun(overrun);
     if (cost !== undefined) return [`the standby copy of service ${spec.Name} falls behind: ${cost}`];
   }
   return [];

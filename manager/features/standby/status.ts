@@ -137,7 +137,7 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     }
     if (policy === undefined || active === undefined) return [];
     const staleAt = (copy?.capturedAt ?? active.wantedSince) + policy.maxAgeMs;
-    const [overrun, slowdown] = [findOverrun(policy, active), findSlowdown(policy, active)];
+    const [overrun, slowdown] = [findOverrun(policy, active), findSlowdown(policy, active, now)];
     // A higher limit does not end the problem. Only a successful refresh does.
     const isStalled = active.to === undefined || active.overrun !== undefined;
     const isRefreshed = now < staleAt && !isStalled && !isBlocked;
@@ -149,6 +149,8 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     const lostSince = isStalled || now >= staleAt ? copy?.capturedAt : undefined;
     const loss =
       lostSince === undefined ? "" : `a failover loses the writes since ${new Date(lostSince).toISOString()}; `;
+    // After a user has lowered the interval, the slowdown is reported before a refresh has recorded it.
+    const slowSince = isRefreshed ? active.slowSince || active.attemptedAt : undefined;
     return [
       {
         id: `standby/${id}/${source.slot}`,
@@ -157,7 +159,7 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
         about,
         title: copy === undefined ? `${replica} has no standby copy` : `The standby copy of ${replica} ${state}`,
         cause: `${loss}${reason}`,
-        since: now < staleAt ? (lostSince ?? active.meta.createdAt) : staleAt,
+        since: now < staleAt ? (lostSince ?? slowSince ?? active.meta.createdAt) : staleAt,
         command: `skein service explain ${spec.Name}`,
       },
     ];

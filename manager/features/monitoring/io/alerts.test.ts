@@ -187,6 +187,13 @@ describe("an open alert", () => {
     expect(await show([warning], 40)).toEqual(["degraded"]);
   });
 
+  test("has the time at which the problem appeared, even if the problem states an earlier time", async () => {
+    const since = now - 10_000;
+    problems = [warning, { ...warning, id: "other" }];
+    await watch(notifier, 40);
+    expect(sent.map(({ body }) => JSON.parse(body).problem)).toMatchObject([{ id: "other", since }]);
+  });
+
   test("is sent again whenever its level has changed for 30 seconds", async () => {
     expect([...(await show([outage], 30)), ...(await show([warning], 60))]).toEqual([]);
     expect(await show([outage], 120)).toEqual(["down"]);

@@ -88,9 +88,10 @@ export class AlertNotifier implements Job {
         notices = [...(notices ?? []).filter((sent) => update.notices.some(({ id }) => id === sent)), notice.id];
       }
       for (const problem of this.#history.listDue(alert.told, update.sentToAny)) {
-        await send({ kind: "begins", problem, ...(await this.#readOutput(alert, problem, signal)) });
         const { id, level, title, about, reporter } = problem;
         const since = alert.told.find((sent) => sent.id === id)?.since ?? this.#history.getStart(problem);
+        const output = await this.#readOutput(alert, problem, signal);
+        await send({ kind: "begins", problem: { ...problem, since }, ...output });
         const nodeId = about.kind === "node" ? about.id : reporter;
         const notified = { id, level, title, since, ...(nodeId !== undefined && { nodeId }) };
         notifiedIds = [...notifiedIds.filter((sent) => sent.id !== id), notified];

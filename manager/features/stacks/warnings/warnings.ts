@@ -56,7 +56,7 @@ export function listCostNotes(
     after === undefined
       ? []
       : context.features.flatMap(
-          (feature) => feature.listMeasuredCosts?.(transition.after, after.spec, after.id) ?? [],
+          (feature) => feature.listMeasuredCosts?.(transition.after, after.spec, after.id, context.now) ?? [],
         ),
   );
 }
