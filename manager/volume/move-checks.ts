@@ -1,5 +1,6 @@
 import { never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
+import { getStorageName } from "../../base/standby-storage.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
@@ -23,7 +24,7 @@ import {
 } from "../../model/volume/copy-state.ts";
 import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
-import { listCompleteStandbys } from "../../model/volume/standby.ts";
+import { type CompleteStandby, isKeptForUser, listCompleteStandbys } from "../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
   findLatestVolumeNode,
@@ -34,7 +35,7 @@ import {
   getVolumeNames,
   isDetached,
 } from "./copies.ts";
-import { formatRemoveCopyHint } from "./hints.ts";
+import { formatRemoveCopyHint, formatSlotFlag } from "./hints.ts";
 import { findSharingProblem } from "./sharing-services.ts";
 import { isSidecar, listSidecarTasks } from "./sidecars.ts";
 import { getSlotTasks, getSlotVolumes, locateSlotData } from "./slot-data.ts";
@@ -276,4 +277,17 @@ export function hasSlotStopped(view: View, service: Service, { slot, from, to, v
 
 function belongsToSlot(task: Task, service: Service, slot: number): boolean {
   return task.serviceId === service.id && task.slot === slot;
+}
+
+/** Returns the error of a refresh or a move that would lose the files in `copy`, because its source `from` has none. */
+export function describeEmptiedVolume(
+  view: View,
+  service: Service,
+  { name, from, copy }: { readonly name: string; readonly from: NodeId; readonly copy: CompleteStandby },
+): string {
+  const restore = `skein service failover ${service.spec.Name}${formatSlotFlag(service, copy.slot)} --copy ${copy.id}`;
+  const discard = isKeptForUser(copy)
+    ? `run "skein volume rm ${getStorageName(copy.id)} --node ${getNodeName(view, copy.to)}"`
+    : "remove the label skein.standby";
+  return `volume ${name} is now empty on ${getNodeName(view, from)}, but its standby copy has files: to get them back, run "${restore}"; to discard them, ${discard}`;
 }

@@ -70,7 +70,14 @@ export type StandbyStep =
   /** Target: advances the time of the current generation if it has this capture. Responds with whether it has. */
   | { readonly kind: "confirm"; readonly captureId: string; readonly capturedAt: Instant }
   /** Target: accepts data for this capture. Responds with the `baseId`. A first copy starts from the standby `seedId`. */
-  | { readonly kind: "open"; readonly captureId: string; readonly source: StageReport; readonly seedId?: string }
+  | {
+      readonly kind: "open";
+      readonly captureId: string;
+      readonly source: StageReport;
+      readonly seedId?: string;
+      /** Set if the leader accepts a copy without any files. It never replaces a generation that has files. */
+      readonly mayBeEmpty?: boolean;
+    }
   /** Target: makes the received generation the current generation, unless a volume in `protectedNames` is empty. */
   | {
       readonly kind: "publish";

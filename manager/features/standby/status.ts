@@ -11,6 +11,7 @@ import { followsVolumes } from "../../volume/copies.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
 import { explainRestoredReplica } from "../../volume/recovery.ts";
 import { listSlots } from "../../volume/slot-data.ts";
+import { hasReceivedFirstFiles } from "./empty-source.ts";
 import {
   describeMissingCopy,
   findActiveStandby,
@@ -66,9 +67,9 @@ export function listReplicaStates(view: View, service: Service): readonly Replic
     const defect = missing ?? copy?.taskError;
     // The loss of the source interrupts a refresh, which does not affect the previous copy.
     const lastError =
-      copy !== undefined && isSourceLost(view, source)
+      active === undefined || (copy !== undefined && isSourceLost(view, source)) || hasReceivedFirstFiles(view, active)
         ? undefined
-        : active && describeLastError(getStandbyPolicy(service.spec), active);
+        : describeLastError(getStandbyPolicy(service.spec), active);
     const refreshError = [...new Set([defect ?? [], lastError ?? []].flat())].join("; ") || undefined;
     const error = obstacle ?? findChangedVolumesProblem(view, service, source) ?? refreshError;
     return [{ source, active, copy, error, isBlocked: (obstacle ?? defect) !== undefined }];

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
+import { findProblems } from "../../../manager/api/overview/problem.ts";
 import { MoveSource } from "../../../worker/features/moves/source.ts";
 import { StandbySource } from "../../../worker/features/standby/source.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
@@ -82,8 +83,22 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     service = "sql";
     await untilAttempted();
     rmSync(world.path("w1", "sql_data", "base"), { recursive: true });
-    expect(await refresh()).toContain("volume sql_data is now empty");
+    const error = await refresh();
     expect(listKept()).toHaveLength(1);
+    const { id } = listKept()[0];
+    expect(error).toMatch(
+      new RegExp(`sql_data is now empty.*failover sql --copy ${id}.*volume rm skein-standby-${id}`),
+    );
+    await run(`volume rm skein-standby-${id} --node w2`);
+    expect(await refresh()).toContain("skein.volume-ignore=/");
+    for (const [name, content] of [
+      ["sql_data", "mounted"],
+      ["sock", "data"],
+    ] as const) {
+      world.node("w1").engine.volumeStore.set(name, content);
+      await until("the volume's report", async () => (await world.copies(name))["w1"]?.Content === content);
+    }
+    expect(await run("service explain sql")).toContain("volume sql_data has no files");
     service = "db";
   });
 
@@ -166,5 +181,70 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     await run(`${command} --yes`);
     expect(readFileSync(file("uploads", "w2"), "utf8")).toBe("uploads");
     await world.untilRunningOn("web", "w2");
+  });
+
+  /** Creates a service on w1 whose volume has never had files. */
+  const createEmpty = async (name: string, flags: string, path = "/data"): Promise<void> => {
+    service = name;
+    await world.node("w1").engine.createVolume(`${name}_data`, {});
+    await until("the report of the volume", async () => (await world.copies(`${name}_data`))["w1"]);
+    const mount = `--mount src=${name}_data,dst=${path}`;
+    await run(`service create -d --no-resolve-image --name ${name} ${mount} --label skein.standby=1h ${flags}busybox`);
+    await world.untilRunningOn(name, "w1");
+  };
+  const live = "--label skein.standby.mode=live ";
+
+  test("reports a volume without files that may belong to a database, until the advice is followed", async () => {
+    await createEmpty("redis", live, "/var/lib/redis");
+    expect(await refresh()).toContain("volume redis_data has no files");
+    await createEmpty("app", "");
+    expect(await refresh()).toMatch(/mounted where the application writes.*skein.volume-ignore=\/$/);
+    await run("service update -d --no-resolve-image --label-add skein.volume-ignore=/ app");
+    expect(await refresh()).toEqual([]);
+  });
+
+  test("no longer reports a volume as empty while its first files are being copied", async () => {
+    await createEmpty("cms", "");
+    expect(await refresh()).toContain("cms_data");
+    writeFileSync(file("cms_data"), "first");
+    world.node("w1").engine.volumeStore.set("cms_data", "data");
+    await until("the report of the files", async () => (await world.copies("cms_data"))["w1"]?.Content === "data");
+    expect(await run("service explain cms")).toContain("the first copy to w2 is not complete\n");
+  });
+
+  test("never replaces a copy that has files with an empty copy, also after a change of the standby", async () => {
+    await createEmpty("photos", live);
+    expect(await refresh()).toEqual([]);
+    writeFileSync(file("photos_data"), "photo");
+    expect(await refresh()).toEqual(["photos_data"]);
+    const { id } = await untilAttempted();
+    rmSync(file("photos_data"));
+    const advice = `to get them back, run "skein service failover photos --copy ${id}"`;
+    expect(await refresh()).toContain(advice);
+    await run("service update -d --no-resolve-image --mount-add src=photos_more,dst=/more photos");
+    await world.node("w1").engine.createVolume("photos_more", {});
+    await until("the successor's refresh", async () => (await untilAttempted()).id !== id);
+    expect(await refresh()).toContain(advice);
+    // The successor has no copy of its own to protect, so only this check notices that the files are gone again.
+    writeFileSync(file("photos_data"), "photo");
+    const { capture } = StandbySource.prototype;
+    vi.spyOn(StandbySource.prototype, "capture").mockImplementationOnce(function (this: StandbySource, ...args) {
+      rmSync(file("photos_data"));
+      return capture.apply(this, args);
+    });
+    expect(await refresh()).toContain("became empty during the refresh");
+    expect(listRows().filter(({ capturedAt }) => capturedAt)).toMatchObject([{ id }]);
+  });
+
+  test("copies uploads that have never had files without an alert, and fails over to that copy", async () => {
+    await createEmpty("files", live);
+    expect(await refresh()).toEqual([]);
+    const problems = findProblems(getLeader().view(), Date.now() + 60_000);
+    expect(problems.filter(({ about }) => about.name === "files")).toEqual([]);
+    await world.node("w1").stop();
+    await until("the loss of w1", async () => (await run("service explain files")).includes("is unavailable"));
+    await run("service failover --yes files");
+    expect(await world.runningOn("files")).toContain("w2");
+    expect(readdirSync(world.path("w2", "files_data"))).toEqual([]);
   });
 });

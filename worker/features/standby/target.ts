@@ -64,6 +64,7 @@ interface OpenRefresh {
   readonly generation: Generation;
   readonly labels: StandbyRecord["labels"];
   readonly missingNames: Set<string>;
+  readonly mayBeEmpty: boolean;
 }
 
 /** The target's side of one standby. No transfer ever writes to the current generation. Calls must not overlap. */
@@ -85,7 +86,10 @@ export class StandbyTarget {
     return true;
   }
 
-  async open({ names, captureId, source }: Operation<"open">, signal: AbortSignal): Promise<string> {
+  async open(
+    { names, captureId, source, mayBeEmpty = false }: Operation<"open">,
+    signal: AbortSignal,
+  ): Promise<string> {
     this.#refresh = undefined;
     if (source.remappedRoot !== (await describeRemappedRoot(this.#engine)))
       throw precondition(
@@ -99,7 +103,14 @@ export class StandbyTarget {
     const record = await readRecord(storage);
     if (record?.isInstalling === true) throw precondition("a failover is using the standby copy");
     const emptyNames = names.filter((_, index) => source.volumes[index]?.isEmpty !== false);
-    await rejectEmptySource(storage, record, { names, emptyNames });
+    if (emptyNames.length === names.length) {
+      await rejectEmptiedSource(storage, record, names);
+      // A leader of version 0.3 relies on this check.
+      if (!mayBeEmpty)
+        throw precondition(
+          `volume ${names.join(", ")} is empty on the source: check that it is mounted at the right path`,
+        );
+    }
     const generation = getSpare(record);
     let baseId = record?.spareCaptureId ?? "";
     await this.#freeSpaceOnFailure(storage, async () => {
@@ -108,7 +119,7 @@ export class StandbyTarget {
       for (const name of names) await mkdir(getSubdirectory(storage, generation, name), { recursive: true });
     });
     const labels = Object.fromEntries(names.map((name, index) => [name, source.volumes[index]?.labels ?? {}]));
-    this.#refresh = { captureId, generation, labels, missingNames: new Set(names) };
+    this.#refresh = { captureId, generation, labels, missingNames: new Set(names), mayBeEmpty };
     return baseId;
   }
 
@@ -127,15 +138,16 @@ export class StandbyTarget {
     { names, captureId, capturedAt, protectedNames = [], refreshCounts = [] }: Operation<"publish">,
     signal: AbortSignal,
   ): Promise<null> {
-    const { generation, labels, missingNames } = this.#requireRefresh(captureId);
+    const { generation, labels, missingNames, mayBeEmpty } = this.#requireRefresh(captureId);
     this.#refresh = undefined;
     if (missingNames.size > 0) throw precondition(`volume ${[...missingNames].join(", ")} was not received`);
     const storage = await requireStorage(this.#engine, this.#id);
     const previous = await readRecord(storage);
     const emptyNames: string[] = [];
     for (const name of names) if (await isEmpty(getSubdirectory(storage, generation, name))) emptyNames.push(name);
-    await rejectEmptySource(storage, previous, { names, emptyNames });
-    const emptied = emptyNames.find((name) => protectedNames.includes(name));
+    const hasNoFiles = emptyNames.length === names.length;
+    if (hasNoFiles) await rejectEmptiedSource(storage, previous, names);
+    const emptied = emptyNames.find((name) => protectedNames.includes(name) || (hasNoFiles && !mayBeEmpty));
     if (emptied !== undefined) throw precondition(`volume ${emptied} became empty during the refresh`);
     const sizes: Record<string, VolumeSize> = {};
     for (const name of names) sizes[name] = await measure(getSubdirectory(storage, generation, name), signal);
@@ -318,17 +330,17 @@ async function prepareSpare(storage: VolumeDirectory, record: StandbyRecord, sig
   return true;
 }
 
-/** A spool or socket volume is often empty, so this rejects only a replica without any files. See `listProtectedVolumes`. */
-async function rejectEmptySource(
+/** Applies only to a replica without any files, because a spool or socket volume is often empty. See `listProtectedVolumes`. */
+async function rejectEmptiedSource(
   storage: VolumeDirectory,
   record: StandbyRecord | undefined,
-  { names, emptyNames }: { readonly names: readonly string[]; readonly emptyNames: readonly string[] },
+  names: readonly string[],
 ): Promise<void> {
-  if (emptyNames.length < names.length) return;
-  for (const name of emptyNames)
-    if (record !== undefined && !(await isEmpty(getSubdirectory(storage, record.current, name))))
+  if (record === undefined) return;
+  // The source does not count the directory of a newly formatted disk as a file either.
+  for (const name of names)
+    if ((await readdir(getSubdirectory(storage, record.current, name))).some((entry) => entry !== "lost+found"))
       throw precondition(`volume ${name} is now empty on the source, so the previous copy is kept`);
-  throw precondition(`volume ${names.join(", ")} is empty on the source: check that it is mounted at the right path`);
 }
 
 interface VolumeSize {

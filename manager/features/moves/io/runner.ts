@@ -17,18 +17,17 @@ import { type ActiveMove, isMoveActive, type MoveStep } from "../../../../model/
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
 import { listCompleteStandbys } from "../../../../model/volume/standby.ts";
 import type { LeaderPort } from "../../../io/controller/controller.ts";
-import {
-  getNodeName,
-  isInterruption,
-  longOperationMs,
-  runQuery,
-  withDeadline,
-} from "../../../io/controller/node-operations.ts";
+import { isInterruption, longOperationMs, runQuery, withDeadline } from "../../../io/controller/node-operations.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
 import { checkSource } from "../../../io/volumes/source-check.ts";
 import { listVolumes } from "../../../operations/replica.ts";
-import { formatSlotFlag } from "../../../volume/hints.ts";
-import { findMoveProblem, hasSlotStopped, listOldCopiesToKeep, mayStopSlot } from "../../../volume/move-checks.ts";
+import {
+  describeEmptiedVolume,
+  findMoveProblem,
+  hasSlotStopped,
+  listOldCopiesToKeep,
+  mayStopSlot,
+} from "../../../volume/move-checks.ts";
 import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { findNodeProblem, listConfigs } from "./node-checks.ts";
 import { acceptsMoves, runMoveOperation } from "./port.ts";
@@ -173,9 +172,7 @@ export class MoveRunner {
     const emptyNames = volumes.filter((_, index) => source.volumes[index]?.isEmpty === true);
     const lost = emptyNames.find((name) => standby.filledVolumes?.includes(name));
     if (lost !== undefined && emptyNames.length === volumes.length)
-      throw new Error(
-        `volume ${lost} is now empty on ${getNodeName(this.#port, from)}, but its standby copy has files: to get them back, run "skein service failover ${this.#service.spec.Name}${formatSlotFlag(this.#service, slot)} --copy ${standby.id}"; to discard them, remove the label skein.standby`,
-      );
+      throw new Error(describeEmptiedVolume(this.#port.view(), this.#service, { name: lost, from, copy: standby }));
     const service = getServingService(this.#service);
     const mounts = listVolumes(this.#port.view(), { service, slot }, from);
     const isDatabasePath = (Target: string) => isDatabaseDirectory(service.spec, { Target });

@@ -38,6 +38,7 @@ import { findSourceProblem } from "../../../volume/move-checks.ts";
 import { isReader } from "../../../volume/sidecars.ts";
 import type { RefreshResult } from "../../../volume/standby-transitions.ts";
 import { isDatabaseDirectory } from "../../../volume/writers.ts";
+import { findEmptySourceProblem } from "../empty-source.ts";
 import { getNodeName } from "../replica.ts";
 import { countFailedPause, describeOverrun, getScheduleState, predictOverrun } from "../schedule.ts";
 import { updateFromTarget } from "./copy-checks.ts";
@@ -129,6 +130,7 @@ export class Refresh {
     );
     const source = parseStageReport(await run(from, { kind: "stage", serviceId, maxPauseMs, isLive, watchedPaths }));
     const filledVolumes = this.#standby.volumes.filter((_, index) => source.volumes[index]?.isEmpty === false);
+    this.#rejectEmptySource(filledVolumes);
     const confirmation = { kind: "confirm", captureId: source.unchangedSince, capturedAt: stagedAt } as const;
     if (source.unchangedSince !== "" && (await run(to, confirmation)) === true) {
       this.#result = { ...this.#result, capturedAt: stagedAt, filledVolumes };
@@ -137,9 +139,11 @@ export class Refresh {
     const protectedNames = await this.#protectFiles(source, filledVolumes, signal);
     this.#rejectFutilePause(source);
     const captureId = `${stagedAt}-${Math.floor(this.#port.random.fraction() * 2 ** 32)}`;
-    const open = async () => parseCaptureId(await run(to, { kind: "open", captureId, source, ...this.#findSeed() }));
-    // Another node would not accept empty volumes either.
-    const baseId = await (source.volumes.every(({ isEmpty }) => isEmpty) ? open() : this.#blameTarget(open));
+    const mayBeEmpty = filledVolumes.length === 0;
+    const open = async () =>
+      parseCaptureId(await run(to, { kind: "open", captureId, source, mayBeEmpty, ...this.#findSeed() }));
+    // A target that protects its files from an empty source must not be replaced for that.
+    const baseId = await (mayBeEmpty ? open() : this.#blameTarget(open));
     const capturedAt = clock.now();
     const {
       pausedMs,
@@ -185,6 +189,16 @@ export class Refresh {
     return mounts.filter(({ path }) => !isRuntimeDirectory(path)).map(({ name }) => name);
   }
 
+  #rejectEmptySource(filledVolumes: readonly string[]): void {
+    const { volumes, emptyAt = {} } = this.#standby;
+    const lasting = this.#listLastingVolumes();
+    // After a wipe, a copy with nothing but sockets must not become the default for a failover.
+    const names = lasting.some((name) => Object.hasOwn(emptyAt, name)) ? lasting : volumes;
+    if (names.some((name) => filledVolumes.includes(name))) return;
+    const problem = findEmptySourceProblem(this.#port.view(), this.#service, this.#standby, names);
+    if (problem !== undefined) throw new Error(problem);
+  }
+
   /** Returns the volumes that must have files in the next copy. If one is empty, a successor takes over the refreshes. */
   async #protectFiles(
     source: StageReport,
@@ -195,12 +209,7 @@ export class Refresh {
     const service = getServingService(this.#service);
     const mounts = listVolumes(this.#port.view(), { service, slot }, from);
     const protectedNames = listProtectedVolumes(this.#standby, mounts, this.#port.clock.now());
-    const durable = this.#listLastingVolumes();
-    const wiped = durable.find((name) => Object.hasOwn(this.#standby.emptyAt ?? {}, name));
-    // A copy with nothing but sockets must not become the default for a failover.
-    if (wiped !== undefined && !durable.some((name) => filledVolumes.includes(name)))
-      throw new Error(`volume ${wiped} is now empty on the source, so the previous copy is kept`);
-    // The target rejects a source without any files.
+    // `#rejectEmptySource` has found no copy with files.
     if (filledVolumes.length === 0) return protectedNames;
     const previous = this.#findPreviousCopy();
     const isDatabasePath = (Target: string) => isDatabaseDirectory(service.spec, { Target });

@@ -1,0 +1,48 @@
+import type { View } from "../../../model/cluster/view.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
+import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
+import { getServingService } from "../../../model/release/hold.ts";
+import { formatVolumeIgnoreLabel, omitIgnoredData } from "../../../model/service/outside-data.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
+import { listVolumes } from "../../operations/replica.ts";
+import { describeEmptiedVolume } from "../../volume/move-checks.ts";
+import { isDatabaseDirectory } from "../../volume/writers.ts";
+
+/* Decides whether a refresh may copy a replica that has no files. */
+
+const noFilesText = "has no files: check that it is mounted where the application writes";
+/** As for backups, the path "/" stands for data that may be in the container's own file system. */
+const containerLayer = [{ path: "/" }];
+
+/** Returns the reason why the source must not be copied. `emptyNames` are its volumes without files. */
+export function findEmptySourceProblem(
+  view: View,
+  service: Service,
+  { slot, from }: Standby,
+  emptyNames: readonly string[],
+): string | undefined {
+  // A new copy also replaces the copies of earlier standbys, which may be on other nodes.
+  for (const copy of listCompleteStandbys(view, service.id, slot)) {
+    const name = emptyNames.find((each) => (copy.filledVolumes ?? copy.volumes).includes(each));
+    if (name !== undefined) return describeEmptiedVolume(view, service, { name, from, copy });
+  }
+  const { spec } = service;
+  if (omitIgnoredData(containerLayer, spec).length === 0) return undefined;
+  // A database has files from its first start. The live mode is meant for uploads, of which a new service has none.
+  const serving = getServingService(service);
+  const hasDatabase = listVolumes(view, { service: serving, slot }, from).some(({ path }) =>
+    isDatabaseDirectory(serving.spec, { Target: path }),
+  );
+  if (getStandbyPolicy(spec)?.mode === "live" && !hasDatabase) return undefined;
+  const label = formatVolumeIgnoreLabel(containerLayer, spec);
+  return `volume ${emptyNames.join(", ")} ${noFilesText}; if it may be empty, set the label ${label}`;
+}
+
+/** The last refresh's error stays until the next refresh ends, but a node reports a volume's first file within seconds. */
+export function hasReceivedFirstFiles(view: View, { error, from }: Standby): boolean {
+  if (error?.includes(noFilesText) !== true) return false;
+  // The error leaves out a volume that has only sockets.
+  const names = error.slice("volume ".length, error.indexOf(noFilesText)).split(/,? /);
+  return names.some((name) => view.volume(volumeId(from, name))?.content === "data");
+}
