@@ -93,6 +93,8 @@ export interface ServiceMove {
      * The estimated duration of the final copy pass, during which the task is stopped. Available after the second pass.
      */
     readonly ExpectedCopyMs?: number;
+    /** The same estimate for a task that changes all of its files while it stops. Set if it is at least a second longer. */
+    readonly FullCopyMs?: number;
   };
 }
 

@@ -58,6 +58,13 @@ export function parseRemovalOutcome(json: unknown): RemovalOutcome {
 }
 
 export function parseMoveProgress(json: unknown): MoveProgress {
-  const fields = { bytes: count, pass: count, passBytes: count, passDoneBytes: count, deltaMs: count };
+  const fields = {
+    bytes: count,
+    pass: count,
+    passBytes: count,
+    passDoneBytes: count,
+    deltaMs: count,
+    fullPassMs: count,
+  };
   return readDocument(objectSchema<MoveProgress>(fields, { defaults: initialMoveProgress }), json);
 }

@@ -127,9 +127,21 @@ export interface MoveProgress {
    * duration of the final pass.
    */
   readonly deltaMs: number;
+  /**
+   * The duration of the longest pass over all files, or 0. The final pass takes about as long if the task changes every
+   * file while it stops, because both nodes read a changed file in full.
+   */
+  readonly fullPassMs: number;
 }
 
-export const initialMoveProgress: MoveProgress = { bytes: 0, pass: 0, passBytes: 0, passDoneBytes: 0, deltaMs: 0 };
+export const initialMoveProgress: MoveProgress = {
+  bytes: 0,
+  pass: 0,
+  passBytes: 0,
+  passDoneBytes: 0,
+  deltaMs: 0,
+  fullPassMs: 0,
+};
 
 /** A restore or a failed move keeps the replaced data in VOLUME.before-ID. For such a name, returns VOLUME. */
 export function getRestoredVolume(name: string): string | undefined {

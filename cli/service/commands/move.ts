@@ -1,4 +1,4 @@
-import { formatSeconds } from "../../../base/duration.ts";
+import { formatSeconds, formatWaitTime } from "../../../base/duration.ts";
 import { CliError } from "../../../client/error.ts";
 import { escapeLine } from "../../../client/text/escape.ts";
 import { formatBytes } from "../../../client/text/size.ts";
@@ -98,9 +98,13 @@ function describeProgress({ State, From, To, Progress }: ServiceMove, percentSte
   if (State === "starting") return `Starting the task on ${To}`;
   if (State === "returning") return `The task did not start on ${To}; returning it to ${From} with its data`;
   if (Progress === undefined) return `Checking the volumes and the target node ${To}`;
-  const { Size, Pass, PassSize, PassDone, ExpectedCopyMs } = Progress;
+  const { Size, Pass, PassSize, PassDone, ExpectedCopyMs, FullCopyMs } = Progress;
+  const worstCase =
+    FullCopyMs === undefined ? "" : ` (about ${formatWaitTime(FullCopyMs)} if the shutdown changes all files)`;
   const estimate =
-    ExpectedCopyMs === undefined ? "" : `; expected downtime: ${formatSeconds(ExpectedCopyMs)} plus a restart`;
+    ExpectedCopyMs === undefined
+      ? ""
+      : `; expected downtime: ${formatSeconds(ExpectedCopyMs)} plus a restart${worstCase}`;
   if (State === "switching") return `Stopping the task and copying the last changes${estimate}`;
   if (Pass === 0) return `Preparing ${To} to receive ${formatBytes(Size)} and pulling the image`;
   const fraction = PassSize === 0 ? 1 : Math.min(1, PassDone / PassSize);

@@ -290,6 +290,27 @@ describe.runIf(hasMountNamespaces)("volume moves", () => {
     expect(fs.readdirSync(world.path("w2", "early_data"))).toEqual(["precious"]);
   });
 
+  test("announces the downtime of a shutdown that changes all files, if a pass over all files takes much longer", async () => {
+    await world.createService("tables");
+    const stopped = Promise.withResolvers<void>();
+    const { copy } = MoveSource.prototype;
+    vi.spyOn(MoveSource.prototype, "copy").mockImplementation(function (this: MoveSource, operation, signal) {
+      // The first pass seems to have started ten minutes ago.
+      const startedAt = performance.now() - 600_000;
+      if (this.progress.pass === 0) vi.spyOn(performance, "now").mockReturnValueOnce(startedAt);
+      if (!operation.isFinal) return copy.call(this, operation, signal);
+      stopped.resolve();
+      return new Promise((_, reject) => signal.addEventListener("abort", reject));
+    });
+    await world.startMove("tables", "w2");
+    await stopped.promise;
+    const line = await until("the expected downtime", async () =>
+      /expected downtime.*/.exec((await cli("service", "move", "--detach", "tables")).stdout),
+    );
+    await cli("service", "move", "--cancel", "tables");
+    expect(line[0]).toMatch(/: \d+\.\ds plus a restart \(about 10m\w* if the shutdown changes all files\)$/);
+  });
+
   test("restarts the task on the source node when the move is canceled after the task has stopped", async () => {
     await world.createService("undo");
     const stopped = Promise.withResolvers<void>();

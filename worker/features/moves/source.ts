@@ -88,7 +88,9 @@ export class MoveSource {
       this.#sentVersions.set(name, isComplete ? changes.versions : (this.#sentVersions.get(name) ?? new VersionSet()));
       if (isFinal) this.#finalFingerprints.set(name, listing.fingerprint);
     }
-    if (isIncrementalPass) this.progress = { ...this.progress, deltaMs: Math.ceil(performance.now() - startedAt) };
+    const ms = Math.ceil(performance.now() - startedAt);
+    if (isIncrementalPass) this.progress = { ...this.progress, deltaMs: ms };
+    else if (!isFinal) this.progress = { ...this.progress, fullPassMs: Math.max(this.progress.fullPassMs, ms) };
     return null;
   }
 

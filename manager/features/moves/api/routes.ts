@@ -98,12 +98,13 @@ async function requestProgress(
     .send(manager.queryClientOf(move.from), move.id, timeout)
     .catch(() => undefined);
   if (progress === undefined || (progress.pass === 0 && progress.bytes === 0)) return undefined;
-  const { bytes, pass, passBytes, passDoneBytes, deltaMs } = progress;
+  const { bytes, pass, passBytes, passDoneBytes, deltaMs, fullPassMs } = progress;
   return {
     Size: bytes,
     Pass: pass,
     PassSize: passBytes,
     PassDone: passDoneBytes,
     ...(deltaMs > 0 && { ExpectedCopyMs: deltaMs }),
+    ...(deltaMs > 0 && fullPassMs >= deltaMs + 1_000 && { FullCopyMs: fullPassMs }),
   };
 }

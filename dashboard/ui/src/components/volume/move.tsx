@@ -1,6 +1,6 @@
 import { ArrowRightLeft, CircleCheck, CircleX, LoaderCircle } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { formatSeconds } from "../../../../../base/duration.ts";
+import { formatSeconds, formatWaitTime } from "../../../../../base/duration.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { ServiceMove, VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import { getSortedNodes } from "../../data/derive.ts";
@@ -161,11 +161,13 @@ function describeProgress({ State, From, To, Progress }: ServiceMove): string {
   if (State === "returning") return `The task did not start on ${To}. Returning it to ${From} with its data.`;
   if (State === "switching") return "Stopping the task and copying the last changes.";
   if (Progress === undefined) return "Checking the volumes and the target node.";
-  const { Size, Pass, PassSize, PassDone, ExpectedCopyMs } = Progress;
+  const { Size, Pass, PassSize, PassDone, ExpectedCopyMs, FullCopyMs } = Progress;
   if (Pass === 0) return `Preparing ${To} to receive ${formatBytes(Size)} and pulling the image.`;
+  const worstCase =
+    FullCopyMs === undefined ? "" : ` (about ${formatWaitTime(FullCopyMs)} if the shutdown changes all files)`;
   const estimate =
     ExpectedCopyMs === undefined
       ? ""
-      : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)} plus the time to restart the task.`;
+      : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)} plus the time to restart the task${worstCase}.`;
   return `Pass ${Pass}: ${formatBytes(Math.min(PassDone, PassSize))} of ${formatBytes(PassSize)} copied.${estimate}`;
 }
