@@ -52,14 +52,6 @@ export function listSubnets(draft: Draft): readonly string[] {
   return getNetworkSubnets([...draft.networks()]);
 }
 
-/**
- * Returns the networks that have not been removed. The subnet and VXLAN ID of a removed network can be requested again
- * immediately.
- */
-export function listActiveNetworks(draft: Draft): readonly Network[] {
-  return [...draft.networks()].filter(({ removedAt }) => removedAt === undefined);
-}
-
 export function getNetworkSubnets(networks: readonly Network[]): readonly string[] {
   return networks.flatMap(getIpv4Pools).flatMap(({ subnet }) => (isSubnet(subnet) ? [subnet] : []));
 }

@@ -3,6 +3,7 @@ import type { Id } from "../../base/id.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { ManagerFeature } from "../features/feature.ts";
 import type { Draft } from "../store/draft.ts";
+import type { NetworkAllocations } from "./network/allocations.ts";
 
 /** The inputs of a command other than the cluster state. */
 export interface Context {
@@ -11,6 +12,8 @@ export interface Context {
   readonly features: readonly ManagerFeature[];
   /** Set for a compound command, which executes other commands. */
   readonly execute?: (draft: Draft, command: Command, context: Context) => CommandResult;
+  /** Set by a compound command while it creates networks one after another. */
+  readonly networkAllocations?: NetworkAllocations;
   /** The current Raft voters. They are used to reject a demotion that would cause loss of quorum. */
   readonly voters: readonly Voter[];
   /**

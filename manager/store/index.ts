@@ -7,15 +7,17 @@ import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
+import { isEncrypted } from "../../model/network/encryption.ts";
 import type { Node } from "../../model/node/node.ts";
-import { getRequestedService, listActiveSpecs } from "../../model/release/hold.ts";
+import { getRequestedService, getServingService, listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
-import { holdsAddresses, type Task, taskStates } from "../../model/task/task.ts";
+import { holdsAddresses, isAssigned, isLive, type Task, taskStates } from "../../model/task/task.ts";
 import { isChosenEmpty, isDeletedCopy, mayBeMounted } from "../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
+import { listVolumeRoleKeys } from "../../model/volume/roles.ts";
 import { type FeatureTrait, featureIndexes, getFeatureTraits } from "./feature-tables.ts";
 import type { IndexKeyGetter } from "./table.ts";
 
@@ -52,6 +54,11 @@ export const indexes = {
       listRouteReferences(routes).map(({ kind, name }) => referenceKey(kind, name)),
     ),
     volume: indexBySpec(getNodeVolumeSources),
+    volumeRole: (service: Service) =>
+      tolerateInvalidSpec(
+        () => (service.removedAt === undefined ? listVolumeRoleKeys(getServingService(service).spec) : undefined),
+        undefined,
+      ),
     secret: indexBySpec(({ ContainerSpec }) => ContainerSpec.Secrets?.map(({ SecretID }) => SecretID)),
     config: indexBySpec(({ ContainerSpec }) => ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID)),
   },
@@ -71,6 +78,14 @@ export const indexes = {
       task.slot > 0 && taskStates[task.status?.state] <= taskStates.running ? slotKey(task) : undefined,
     /** Tasks that have mounts, by node. */
     withMounts: ({ spec, nodeId }: Partial<Task>) => (spec?.ContainerSpec?.Mounts === undefined ? undefined : nodeId),
+    /** Assigned, live tasks, by the sources of their local volumes. */
+    volume: (task: Task) =>
+      task.spec?.ContainerSpec?.Mounts === undefined
+        ? undefined
+        : tolerateInvalidSpec(
+            () => (isAssigned(task) && isLive(task) ? getNodeVolumeSources(task.spec) : undefined),
+            undefined,
+          ),
     network: ({ attachments }: Task) =>
       attachments.length === 0 ? undefined : attachments.map(({ networkId }) => networkId),
     address: (task: Task) =>
@@ -80,6 +95,8 @@ export const indexes = {
   },
   network: {
     name: (network) => (network.removedAt === undefined ? nameKey(network.spec.Name) : undefined),
+    /** Encrypted networks that are not removed, by kind. */
+    encrypted: (network) => (isEncrypted(network) && network.removedAt === undefined ? network.kind : undefined),
     removed: (network) => (network.removedAt === undefined ? undefined : "yes"),
   },
   secret: { name: (secret) => nameKey(secret.spec.Name) },

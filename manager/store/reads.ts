@@ -10,6 +10,7 @@ import type { Node } from "../../model/node/node.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
+import { type VolumeRole, volumeRoleKey } from "../../model/volume/roles.ts";
 import { FeatureView } from "./feature-tables.ts";
 import { addressKey, type IndexName, indexes, nameKey, tableNames } from "./index.ts";
 import { type IndexingMode, Table } from "./table.ts";
@@ -124,6 +125,16 @@ export abstract class BaseView extends FeatureView implements IndexedView {
   }
   servicesMounting(source: string): Iterable<Service> {
     return this.find("service", "volume", source);
+  }
+  volumeUsers(role: VolumeRole, source: string, max = Number.POSITIVE_INFINITY): readonly Service[] {
+    const key = volumeRoleKey(role, source);
+    const sample: Service[] = [];
+    // Unlike `find`, `has` reads no rows after the first row that is not hidden.
+    const isFull = this.has("service", "volumeRole", key, (service) => sample.push(service) < max);
+    return isFull ? sample : this.find("service", "volumeRole", key);
+  }
+  tasksMounting(source: string): Iterable<Task> {
+    return this.find("task", "volume", source);
   }
   grants(): Iterable<Grant> {
     return this.all("grant");

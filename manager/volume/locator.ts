@@ -6,10 +6,10 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
-import { getServingService } from "../../model/release/hold.ts";
+import { getServingService, listActiveSpecs } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
-import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
+import { isLive, type Task } from "../../model/task/task.ts";
 import {
   attractsTasks,
   getCopyState,
@@ -45,10 +45,10 @@ import { listVolumeGroupNodes } from "./volume-groups.ts";
 /** The location at which a slot's next task must run because of its volumes. */
 export type VolumeLocation =
   /**
-   * No node has data for the volumes, so the task can run anywhere. The `preferred` nodes already have an empty volume
-   * of that name, or related volumes.
+   * No node has data for the volumes, so the task can run anywhere. The preferred nodes already have an empty volume
+   * of that name, or related volumes. Listing them reads all related services, and only the scheduler needs them.
    */
-  | { readonly kind: "anywhere"; readonly preferred: readonly NodeId[] }
+  | { readonly kind: "anywhere"; readonly listPreferred: () => readonly NodeId[] }
   | { readonly kind: "node"; readonly nodeId: NodeId }
   /** `isBrief` is true if the wait will end without user action. */
   | { readonly kind: "wait"; readonly reason: string; readonly isBrief?: boolean };
@@ -66,7 +66,7 @@ interface MountedVolume {
   readonly withData: readonly Volume[];
 }
 
-const anyNodeLocation: VolumeLocation = { kind: "anywhere", preferred: [] };
+const anyNodeLocation: VolumeLocation = { kind: "anywhere", listPreferred: () => [] };
 
 /**
  * Locates the volume data for the tasks of one service and spec, using the rules in docs/reference/volumes.md. The
@@ -216,25 +216,26 @@ export class VolumeLocator {
    */
   #locateNewVolumes(volumes: readonly MountedVolume[], slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
     const sources = volumes.map(({ source }) => source).filter((source) => !source.includes("{{"));
-    const otherServices = sources
-      .flatMap((source) => [...this.#view.servicesMounting(source)])
-      .filter((other) => other.id !== this.#service.id && followsVolumes(other));
-    const [nodeId] = otherServices
-      .flatMap(({ id }) => [...this.#view.tasksOfService(id)])
-      .filter((task) => isLive(task) && isAssigned(task) && task.away === undefined)
-      .filter((task) => getNodeVolumeSources(task.spec).some((source) => sources.includes(source)))
+    const names = new Set(sources);
+    const isOtherUser = (service: Service | undefined): boolean =>
+      service !== undefined &&
+      service.id !== this.#service.id &&
+      service.removedAt === undefined &&
+      followsVolumes(service) &&
+      listActiveSpecs(service).some((spec) => getNodeVolumeSources(spec.TaskTemplate).some((each) => names.has(each)));
+    const [nodeId] = [...new Set(sources.flatMap((source) => [...this.#view.tasksMounting(source)]))]
+      .filter((task) => task.away === undefined && isOtherUser(this.#view.service(task.serviceId)))
       .flatMap((task) =>
         task.nodeId !== undefined && this.#satisfiesNodeConstraints(task.nodeId) ? [task.nodeId] : [],
       )
       .sort();
     if (nodeId !== undefined) return { kind: "node", nodeId };
     const empty = volumes.flatMap(({ copies }) => copies.filter((copy) => this.#isUsable(copy)));
-    const groupNodes = listVolumeGroupNodes(this.#view, this.#service);
     // Services receive a renamed volume one after another, and the next service may be unable to leave their node.
     const isRenamed =
       lastNodeId !== undefined && volumes.every(({ source }) => this.#getCopies(source, slot).length === 0);
     const ownNodes = isRenamed ? [lastNodeId] : empty.map((copy) => copy.nodeId);
-    return { kind: "anywhere", preferred: [...groupNodes, ...ownNodes] };
+    return { kind: "anywhere", listPreferred: () => [...listVolumeGroupNodes(this.#view, this.#service), ...ownNodes] };
   }
 
   /**

@@ -18,9 +18,10 @@ import { expandVolumeName, findMountingTasks, followsVolumes, getTemplateNode } 
 
 /** Returns the names, or name templates, of the local volumes that the spec can write to. */
 export function listWritableSources(spec: TaskSpec): readonly string[] {
-  return getNodeVolumeSources(spec).filter((source) =>
-    spec.ContainerSpec.Mounts?.some(({ Source, ReadOnly }) => Source === source && ReadOnly !== true),
+  const writable = new Set(
+    spec.ContainerSpec.Mounts?.flatMap(({ Source, ReadOnly }) => (ReadOnly === true ? [] : [Source])),
   );
+  return getNodeVolumeSources(spec).filter((source) => writable.has(source));
 }
 
 /** Whether the task cannot write to the volume with this name. */

@@ -7,12 +7,13 @@ import { switchLabel } from "../../model/labels/takeover.ts";
 import { getNodeVolumeSources, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
 import { describeRemovedMembers } from "../../model/service/members.ts";
-import { getRepository } from "../../model/service/registry-auth.ts";
 import { isJob, type Service } from "../../model/service/service.ts";
 import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
+import { getImageName, getPostgresDirectory, isDatabaseDirectory } from "../../model/volume/database.ts";
 import { formatVolumeName } from "../../model/volume/display-name.ts";
+import { sampleVolumeUsers, type VolumeRole } from "../../model/volume/roles.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 
 /*
@@ -30,9 +31,18 @@ export function* rejectRenamedWriters(
     rejectServerOfOtherStack(view, spec);
     yield;
   }
-  const writers = specs.filter((spec) => !view.serviceByName(spec.Name) && listWrittenMounts(spec).length > 0);
-  for (const old of leftovers.filter((each) => listWrittenMounts(getServingService(each).spec).length > 0))
-    for (const spec of writers) {
+  const newMounts = specs
+    .filter((spec) => !view.serviceByName(spec.Name))
+    .flatMap((spec) => listWrittenMounts(spec).map((mount) => ({ spec, mount })));
+  const bySource = Map.groupBy(newMounts, ({ mount }) => mount.Source);
+  const listNewWriters = (old: Service): ReadonlySet<ServiceSpec> =>
+    new Set(
+      listWrittenMounts(getServingService(old).spec)
+        .flatMap(({ Source }) => bySource.get(Source) ?? [])
+        .map(({ spec }) => spec),
+    );
+  for (const old of leftovers)
+    for (const spec of listNewWriters(old)) {
       const mount = findRenamedMount(view, spec, old);
       if (mount !== undefined) throw createRenameError(spec, old, mount);
       yield;
@@ -60,10 +70,10 @@ function rejectServerOfOtherStack(view: View, spec: ServiceSpec): void {
 
 /** Returns the services that run the same database server on the same files as this new service of a stack. */
 function listSameServers(view: View, spec: ServiceSpec): readonly { readonly old: Service; readonly mount: Mount }[] {
-  if (!(stackLabel in spec.Labels) || switchLabel in spec.Labels) return [];
+  if (!(stackLabel in spec.Labels) || switchLabel in spec.Labels || view.serviceByName(spec.Name)) return [];
   return listWrittenMounts(spec)
     .filter((mount) => isDatabaseDirectory(spec, mount))
-    .flatMap((mount) => [...view.servicesMounting(mount.Source ?? "")].map((old) => ({ old, mount })))
+    .flatMap((mount) => view.volumeUsers("database", mount.Source ?? "").map((old) => ({ old, mount })))
     .filter(({ old }) => {
       const other = getServingService(old).spec;
       return (
@@ -97,30 +107,12 @@ function hasSameImage(left: ServiceSpec, right: ServiceSpec): boolean {
   return getImageName(left) === getImageName(right);
 }
 
-/** Ignores the tag, the registry and the service's name, which is part of the name of an image that a deploy builds. */
-function getImageName({ Name, TaskTemplate }: ServiceSpec): string {
-  const name = getRepository(TaskTemplate.ContainerSpec.Image).split("/").at(-1) ?? "";
-  return name.replaceAll("-", "_") === Name.toLowerCase().replaceAll("-", "_") ? "" : name;
-}
-
 function hasSameCommand(...specs: readonly [ServiceSpec, ServiceSpec]): boolean {
   const [left, right] = specs.map(({ TaskTemplate: { ContainerSpec } }) => [
     ...(ContainerSpec.Command ?? []),
     ...(ContainerSpec.Args ?? []),
   ]);
   return isSame(left, right);
-}
-
-function getPostgresDirectory({ TaskTemplate }: ServiceSpec): string | undefined {
-  return TaskTemplate.ContainerSpec.Env?.find((variable) => variable.startsWith("PGDATA="));
-}
-
-/** Recognizes the data directories of the official and the Bitnami images. */
-export function isDatabaseDirectory(spec: ServiceSpec, { Target = "" }: Pick<Mount, "Target">): boolean {
-  const path = Target.replace(/\/*$/, "/");
-  if (`${getPostgresDirectory(spec)}/`.startsWith(`PGDATA=${path}`)) return true;
-  if (/^\/(var\/lib|bitnami)\/(postgresql|mysql|mariadb|mongodb|redis|valkey)\//.test(path)) return true;
-  return /^\/data\/(db\/)?$/.test(path) && /^(redis|valkey|mongo)$/.test(getImageName(spec));
 }
 
 /** Returns the local volumes that the service's tasks keep open for writing. Jobs and disposable data are left out. */
@@ -183,10 +175,11 @@ export function getStartWarnings(view: View, spec: ServiceSpec): readonly string
 export function describeRenamedVolumes(view: View, spec: ServiceSpec, service: Service | undefined): readonly string[] {
   if (switchLabel in spec.Labels) return [];
   const before = service && getRequestedService(service).spec;
+  const oldMounts = Map.groupBy(before?.TaskTemplate.ContainerSpec.Mounts ?? [], ({ Target }) => Target);
   const hasData = (source = ""): boolean =>
     [...view.volumesNamed(source.replace(/\{\{\s*\.Task\.Slot\s*\}\}/g, "1"))].some(mayHoldLocalData);
   return listWrittenMounts(spec).flatMap(({ Source = "", Target }) => {
-    const old = before?.TaskTemplate.ContainerSpec.Mounts?.find((mount) => mount.Target === Target)?.Source;
+    const old = oldMounts.get(Target)?.[0]?.Source;
     if (before === undefined || old === undefined || !hasData(old) || hasData(Source)) return [];
     const [from, to] = [formatVolumeName(old, before), formatVolumeName(Source, spec)];
     return `service ${spec.Name} starts with the empty volume ${to} at ${Target}, and its data stays in volume ${from}: to keep using that data, mount ${from} again (in a compose file, set the volume's "name")`;
@@ -200,9 +193,11 @@ export function describeRenamedVolumes(view: View, spec: ServiceSpec, service: S
 function describeOtherWriters(view: View, spec: ServiceSpec): readonly string[] {
   const groups = Map.groupBy(listWrittenMounts(spec), ({ Source = "" }) => Source);
   return [...groups].flatMap(([Source, mounts]) => {
-    const users = [...view.servicesMounting(Source)]
-      .filter((other) => other.removedAt === undefined && other.spec.Name !== spec.Name)
-      .map((other) => getServingService(other).spec);
+    const sample = (role: VolumeRole): readonly ServiceSpec[] =>
+      sampleVolumeUsers(view, role, Source)
+        .filter((other) => other.spec.Name !== spec.Name)
+        .map((other) => getServingService(other).spec);
+    const users = sample("writer");
     const isWriter = (other: ServiceSpec): boolean => mounts.some((mount) => isShared(view, spec, mount, other));
     const isDatabase = (each: ServiceSpec): boolean =>
       listWrittenMountsOf(each, Source).some((own) => isDatabaseDirectory(each, own));
@@ -211,7 +206,9 @@ function describeOtherWriters(view: View, spec: ServiceSpec): readonly string[] 
     const endsExclusiveUse =
       [...view.volumesNamed(Source)].some(mayHoldLocalData) && !users.some((each) => each !== first && isWriter(each));
     const other =
-      endsExclusiveUse || isDatabase(spec) ? first : users.find((each) => isDatabase(each) && isWriter(each));
+      endsExclusiveUse || isDatabase(spec)
+        ? first
+        : sample("database").find((each) => isDatabase(each) && isWriter(each));
     if (other === undefined) return [];
     // The caller may not have access to other stacks.
     const isVisible = other.Labels[stackLabel] === spec.Labels[stackLabel];

@@ -11,6 +11,7 @@ import type { Config, Secret } from "../service/secret.ts";
 import type { Service } from "../service/service.ts";
 import type { Stack, StackPlan, StackSpec, StackView } from "../stack/stack.ts";
 import type { Task } from "../task/task.ts";
+import type { VolumeRole } from "../volume/roles.ts";
 import type { Standby } from "../volume/standby.ts";
 import type { Grant } from "./access.ts";
 import type { Alert } from "./alert.ts";
@@ -86,6 +87,10 @@ export interface View extends StackView {
   volumeReport(id: NodeId): VolumeReport | undefined;
   /** Returns the services that mount a local volume with this source. */
   servicesMounting(source: string): Iterable<Service>;
+  /** Returns the services with this role on a local volume, or any `max` of them. */
+  volumeUsers(role: VolumeRole, source: string, max?: number): readonly Service[];
+  /** Returns the assigned, live tasks that mount a local volume with this source. */
+  tasksMounting(source: string): Iterable<Task>;
   standby(id: string): Standby | undefined;
   standbys(): Iterable<Standby>;
   image(digest: string): StoredImage | undefined;

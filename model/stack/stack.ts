@@ -130,9 +130,8 @@ export function findUnfinishedRevision(stack: Stack | undefined): StackRevision 
   return last?.state === "deploying" || last?.state === "paused" ? last : undefined;
 }
 
-/** Returns the specs of the stack's unfinished revision, including those of services that do not exist yet. */
-export function listPendingSpecs(view: StackView, stack: string): readonly ServiceSpec[] {
+/** Returns the plan of the stack's unfinished revision, which includes the services that do not exist yet. */
+export function findPendingPlan(view: StackView, stack: string): StackPlan | undefined {
   const revision = findUnfinishedRevision(view.stack(stack));
-  const plan = revision && view.stackPlan(getPlanId(stack, revision.number));
-  return (plan?.services ?? []).flatMap(({ specId }) => view.stackSpec(specId)?.spec ?? []);
+  return revision && view.stackPlan(getPlanId(stack, revision.number));
 }

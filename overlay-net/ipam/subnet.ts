@@ -11,6 +11,7 @@ import {
   stripPrefixLength,
   subnetSize,
 } from "../../base/ip/ipv4.ts";
+import { getPrefixLength, SubnetSet, toBlock } from "./subnet-set.ts";
 
 /** The prefix length of the smallest subnet that has room for a gateway, a virtual IP and a task. */
 const maxPrefixLength = 29;
@@ -20,8 +21,10 @@ export interface SubnetRequest {
   readonly pools: readonly string[];
   /** The prefix length of the subnets allocated from the pools, such as 24. */
   readonly size: number;
-  /** The result must not overlap these subnets. They include all other networks and the mesh pool. */
+  /** The result must not overlap these subnets, such as those of the routing mesh. */
   readonly taken: readonly string[];
+  /** The subnets of the other networks, which the result must not overlap either. */
+  readonly networks?: SubnetSet;
   /**
    * The hosts' own subnets. They are avoided unless no other subnet is free, because tasks cannot reach a host whose
    * subnet overlaps their network.
@@ -32,16 +35,19 @@ export interface SubnetRequest {
 }
 
 /** Returns the requested subnet, or else the lowest free subnet in the pools. Throws INVALID or PRECONDITION. */
-export function allocateSubnet({ pools, size, taken, avoided = [], requested }: SubnetRequest): string {
+export function allocateSubnet(request: SubnetRequest): string {
+  const { pools, size, taken, networks = new SubnetSet(), avoided = [], requested } = request;
   const existing = taken.map(parseSubnet);
-  if (requested !== undefined) return validateRequestedSubnet(requested, existing);
+  if (requested !== undefined) return validateRequestedSubnet(requested, existing, networks);
   // Search up to three times, with fewer exclusions each time. The first search excludes the whole /16 around each host
   // subnet, because the subnet may be part of a larger network. The second excludes only the host subnets, and the
   // third excludes nothing.
   for (const excludedSubnets of [avoided.map(getEnclosingSlash16), avoided.map(parseSubnet), []]) {
     for (const pool of pools.map(parseSubnet)) {
-      const freeSubnet = findFirstFreeSubnet(pool, Math.max(size, pool.prefix), [...existing, ...excludedSubnets]);
-      if (freeSubnet !== undefined) return formatSubnet(freeSubnet);
+      const prefix = Math.max(size, pool.prefix);
+      const excluded = [...existing, ...excludedSubnets].map((subnet) => toBlock(subnet, 32));
+      const base = networks.findFree(toBlock(pool, 32), 1n << BigInt(32 - prefix), excluded);
+      if (base !== undefined) return formatSubnet({ base: Number(base), prefix });
     }
   }
   const reason =
@@ -118,39 +124,24 @@ function getEnclosingSlash16(network: string): Subnet {
   return parseInterface(`${stripPrefixLength(network)}/16`);
 }
 
-function validateRequestedSubnet(text: string, existing: readonly Subnet[]): string {
+function validateRequestedSubnet(text: string, existing: readonly Subnet[], networks: SubnetSet): string {
   const subnet = parseSubnet(text);
   if (subnet.prefix > maxPrefixLength) throw invalid(`subnet ${text} is too small: use /${maxPrefixLength} or larger`);
   if (subnet.prefix < 8) throw invalid(`subnet ${text} is too large: use /8 or smaller`);
   if (reservedSubnets.some((range) => overlaps(range, subnet)))
     throw invalid(`subnet ${text} is in a reserved address range`);
-  const overlappingSubnet = existing.find((range) => overlaps(range, subnet));
+  const block = networks.findOverlap(toBlock(subnet, 32));
+  const overlappingSubnet =
+    existing.find((range) => overlaps(range, subnet)) ??
+    (block && { base: Number(block.base), prefix: getPrefixLength(block, 32) });
   if (overlappingSubnet !== undefined) {
     throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet(overlappingSubnet)}`);
   }
   return text;
 }
 
-function findFirstFreeSubnet(pool: Subnet, prefix: number, existing: readonly Subnet[]): Subnet | undefined {
-  const step = 2 ** (32 - prefix);
-  const end = pool.base + subnetSize(pool);
-  let { base } = pool;
-  // Make a single pass over the existing subnets in address order. Comparing every candidate with thousands of networks
-  // would block the leader for seconds.
-  for (const existingSubnet of existing.toSorted((left, right) => left.base - right.base)) {
-    if (existingSubnet.base >= base + step) break;
-    // Skips the entire overlapping subnet, which may be much larger than the requested size.
-    base = Math.max(base, alignUp(existingSubnet.base + subnetSize(existingSubnet), step));
-  }
-  return base < end ? { base, prefix } : undefined;
-}
-
 function isHostInSubnet(range: Subnet, address: number): boolean {
   return contains(range, address) && address !== range.base && address !== range.base + subnetSize(range) - 1;
-}
-
-function alignUp(value: number, step: number): number {
-  return Math.ceil(value / step) * step;
 }
 
 /** Returns the gateway address with its prefix length, or "" if the network has no gateway. */

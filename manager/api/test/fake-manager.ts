@@ -113,6 +113,8 @@ export class FakeManager implements ManagerBackend {
       volumesNamed: (name) => [...this.tables.volume.values()].filter((row) => row.name === name),
       supersededVolumes: () => [...this.tables.volume.values()].filter((row) => row.supersededAt !== undefined),
       volumeReport: (id) => this.tables.volumeReport.get(id),
+      volumeUsers: () => [],
+      tasksMounting: () => [],
       servicesMounting: () => [],
       image: (digest) => this.tables.image.get(digest),
       images: () => this.tables.image.values(),

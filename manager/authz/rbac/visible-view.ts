@@ -133,6 +133,9 @@ export class VisibleView implements View {
   volumeReport: View["volumeReport"] = (id) => this.#all.volumeReport(id);
   servicesMounting: View["servicesMounting"] = (source) =>
     [...this.#all.servicesMounting(source)].flatMap((row) => toArray(this.#service(row)));
+  volumeUsers: View["volumeUsers"] = (role, source, max) =>
+    this.#all.volumeUsers(role, source, max).flatMap((row) => toArray(this.#service(row)));
+  tasksMounting: View["tasksMounting"] = (source) => this.#tasks(this.#all.tasksMounting(source));
   image(digest: string): StoredImage | undefined {
     const row = this.#all.image(digest);
     return row && toVisibleImage(this.#permissions, row);

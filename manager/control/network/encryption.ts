@@ -4,7 +4,6 @@ import {
   type ClusterEncryption,
   encryptionLabels,
   getEncryptionProblem,
-  isEncrypted,
   isMeshEncrypted,
   requestsEncryption,
 } from "../../../model/network/encryption.ts";
@@ -69,9 +68,8 @@ export function getMissingEncryptionWarnings(draft: Draft, { Driver, Name }: Net
 
 function getCoverage(draft: Draft): ClusterEncryption["covers"] {
   if (encryptsEverything(getCluster(draft).spec)) return "mesh";
-  const networks = [...draft.networks()].filter((network) => isEncrypted(network) && network.removedAt === undefined);
-  if (networks.some(({ kind }) => kind === "ingress")) return "mesh";
-  return networks.length > 0 ? "networks" : "nothing";
+  if (draft.has("network", "encrypted", "ingress")) return "mesh";
+  return draft.has("network", "encrypted", "overlay") ? "networks" : "nothing";
 }
 
 function encryptsEverything({ Labels }: SwarmSpec): boolean {

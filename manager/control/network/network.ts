@@ -3,7 +3,7 @@ import type { NetworkId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { hasNoPortsToLose } from "../../../model/compat/standalone.ts";
-import { getVni, requestsEncryption } from "../../../model/network/encryption.ts";
+import { requestsEncryption } from "../../../model/network/encryption.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import { getServingService } from "../../../model/release/hold.ts";
@@ -14,14 +14,15 @@ import { compareStates, isDesiredAlive, type Task } from "../../../model/task/ta
 import { mtuOption } from "../../../overlay-net/container-networking.ts";
 import { getBlocksInUse } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway } from "../../../overlay-net/ipam/subnet.ts";
-import { allocateVni, ingressVni, meshVni } from "../../../overlay-net/ipam/vni.ts";
+import { ingressVni, meshVni } from "../../../overlay-net/ipam/vni.ts";
 import { getOwner } from "../../authz/rbac/stack-owner.ts";
 import type { Draft } from "../../store/draft.ts";
 import { nameKey } from "../../store/index.ts";
 import { isReleasable, releaseContainer } from "../../store/stopped-containers.ts";
-import { done, getCluster, getNetworkSubnets, listActiveNetworks, requireRow } from "../check.ts";
+import { done, getCluster, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { isSameStackObject } from "../service/stack.ts";
+import { NetworkAllocations } from "./allocations.ts";
 import { getMissingEncryptionWarnings, updateEncryption, withSwarmEncryption } from "./encryption.ts";
 import { allocateSubnets, rejectHostNetworkOverlap, rejectRangeOutsideSubnet } from "./subnets.ts";
 
@@ -42,13 +43,15 @@ export function createNetwork(draft: Draft, requested: NetworkSpec, context: Con
     return { id: existing.id, warnings: isSame(existing.spec, spec) ? [] : [warning] };
   }
   rejectDuplicate(draft, spec);
+  const used = context.networkAllocations ?? new NetworkAllocations([...draft.networks()]);
   if (localDrivers.includes(spec.Driver)) {
-    const created = createLocalNetwork(draft, spec, context);
+    const created = createLocalNetwork(draft, spec, used, context);
     return { ...created, warnings: [...created.warnings, ...getMissingEncryptionWarnings(draft, spec)] };
   }
-  const subnets = allocateSubnets(draft, spec);
+  const subnets = allocateSubnets(draft, spec, used);
   const id = context.mint<"network">();
-  const freeVni = chooseVni(draft, spec);
+  const freeVni = chooseVni(used, spec);
+  used.addVni(freeVni);
   const vni = requestsEncryption(spec.Options) ? -freeVni : freeVni;
   const kind = spec.Ingress ? "ingress" : "overlay";
   draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, ...subnets, nextHost: 2 });
@@ -110,10 +113,11 @@ function rejectDuplicate(draft: Draft, spec: NetworkSpec): void {
     throw forbiddenError(`${spec.Name} is a pre-defined network and cannot be created`);
   }
   if (existing !== undefined) throw new SkeinError("NETWORK_EXISTS", { name: spec.Name });
+  if (!spec.Ingress) return;
   const ingress = [...draft.networks()].find(
     (network) => network.kind === "ingress" && network.removedAt === undefined,
   );
-  if (spec.Ingress && ingress !== undefined) {
+  if (ingress !== undefined) {
     throw new SkeinError("CONFLICT", { reason: `ingress network (${ingress.id}) is already present` });
   }
 }
@@ -134,7 +138,12 @@ function usesNetwork(task: Task): boolean {
  * network has a subnet, the managers allocate its addresses. This prevents two nodes on the same physical network from
  * using the same address.
  */
-function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
+function createLocalNetwork(
+  draft: Draft,
+  spec: NetworkSpec,
+  used: NetworkAllocations,
+  context: Context,
+): CommandResult {
   const [{ Subnet = "", Gateway, IPRange = "" } = {}] = spec.IPAM.Config;
   const row = {
     id: context.mint<"network">(),
@@ -157,11 +166,13 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
   const subnet = allocateSubnet({
     pools: [],
     size,
-    taken: [...meshSubnets, ...getNetworkSubnets(listActiveNetworks(draft))],
+    taken: meshSubnets,
+    networks: used.active.ipv4,
     requested: Subnet,
   });
   if (spec.Driver === "bridge") rejectHostNetworkOverlap(draft, subnet);
   rejectRangeOutsideSubnet(subnet, IPRange);
+  used.addIpv4(subnet);
   draft.put("network", { ...row, subnet, gateway: chooseGateway(subnet, Gateway) });
   const warning = `without --ip-range, tasks may get addresses in ${subnet} that other hosts already use`;
   return { id: row.id, warnings: hasParentInterface && IPRange === "" ? [warning] : [] };
@@ -184,15 +195,15 @@ function getIgnoredOptionWarnings({ Ingress, Options }: NetworkSpec): readonly s
 }
 
 /** Returns the requested VNI, or the next free VNI. */
-function chooseVni(draft: Draft, spec: NetworkSpec): number {
+function chooseVni(used: NetworkAllocations, spec: NetworkSpec): number {
   const requested = spec.Options[vniOption];
   if (spec.Ingress) return ingressVni;
-  if (requested === undefined || requested === "") return allocateVni(new Set([...draft.networks()].map(getVni)));
+  if (requested === undefined || requested === "") return used.findFreeVni();
   const vni = Number.parseInt(requested, 10);
   const isValidVni = requested.split(",").every((candidate) => /^\d+$/.test(candidate)) && vni >= 1 && vni < 2 ** 24;
   if (!isValidVni)
     throw invalid(`vxlanid_list "${requested}" is not a valid VXLAN identifier from 1 to ${2 ** 24 - 1}`);
-  if (vni === meshVni || vni === ingressVni || listActiveNetworks(draft).some((network) => getVni(network) === vni))
+  if (vni === meshVni || vni === ingressVni || used.active.vnis.has(vni))
     throw invalid(`VXLAN identifier ${vni} is used by another network`);
   return vni;
 }

@@ -3,61 +3,50 @@ import { isIpv6 } from "../../../base/ip/address.ts";
 import { contains, overlaps, parseSubnet, subnetSize } from "../../../base/ip/ipv4.ts";
 import { contains6, parseAddress6, parseSubnet6 } from "../../../base/ip/ipv6.ts";
 import { getIpamConfigs, type NetworkAddressing, type Pool, requestsIpv6 } from "../../../model/network/addressing.ts";
-import type { Network, NetworkSpec } from "../../../model/network/network.ts";
+import type { NetworkSpec } from "../../../model/network/network.ts";
 import { getHostname, getHostSubnets } from "../../../model/node/description.ts";
 import { getBlocksInUse } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway } from "../../../overlay-net/ipam/subnet.ts";
 import { allocateIpv6Pool } from "../../../overlay-net/ipam/subnet6.ts";
 import type { Draft } from "../../store/draft.ts";
-import { getCluster, getNetworkSubnets, listActiveNetworks, listHostNetworks } from "../check.ts";
+import { getCluster, listHostNetworks } from "../check.ts";
+import type { NetworkAllocations } from "./allocations.ts";
 
-/** Allocates the subnets and gateways of a new overlay network. */
-export function allocateSubnets(draft: Draft, spec: NetworkSpec): NetworkAddressing {
+/** Allocates the subnets and gateways of a new overlay network, and adds the subnets to `used`. */
+export function allocateSubnets(draft: Draft, spec: NetworkSpec, used: NetworkAllocations): NetworkAddressing {
   const [config = {}, ...extraConfigs] = getIpamConfigs(spec, 4);
-  const first = allocateIpv4Pool(draft, config, []);
+  const first = allocateIpv4Pool(draft, config, used);
   const pools = [first];
-  for (const other of extraConfigs) pools.push(allocateIpv4Pool(draft, other, pools));
+  for (const other of extraConfigs) pools.push(allocateIpv4Pool(draft, other, used));
   const ipv4 = { ...first, ...(extraConfigs.length > 0 && { morePools: pools.slice(1) }) };
   if (!requestsIpv6(spec)) return ipv4;
   const ipv6 = allocateIpv6Pool({
     clusterId: getCluster(draft).id,
     config: getIpamConfigs(spec, 6)[0] ?? {},
     size: pools.reduce((sum, { subnet }) => sum + subnetSize(parseSubnet(subnet)), 0),
-    taken: listCompetingNetworks(draft, getIpamConfigs(spec, 6)[0]?.Subnet).flatMap(
-      (network) => network.ipv6?.subnet ?? [],
-    ),
+    taken: (getIpamConfigs(spec, 6)[0]?.Subnet ? used.active : used.all).ipv6,
   });
   rejectNodeAddressOverlap(draft, ipv6.subnet);
+  used.addIpv6(ipv6.subnet);
   return { ...ipv4, ipv6 };
 }
 
-function allocateIpv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][number], before: readonly Pool[]): Pool {
+function allocateIpv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][number], used: NetworkAllocations): Pool {
   const cluster = getCluster(draft);
   const hasNodes = (block: number): boolean => draft.has("node", "block", `${block}`);
   const subnet = allocateSubnet({
     pools: cluster.defaultAddressPool,
     size: cluster.subnetSize,
-    taken: [
-      ...getBlocksInUse(cluster.meshPool, hasNodes),
-      ...getNetworkSubnets(listCompetingNetworks(draft, config.Subnet)),
-      ...before.map((pool) => pool.subnet),
-    ],
+    taken: getBlocksInUse(cluster.meshPool, hasNodes),
+    networks: (config.Subnet ? used.active : used.all).ipv4,
     avoided: listHostNetworks(draft),
     ...(config.Subnet === undefined || config.Subnet === "" ? {} : { requested: config.Subnet }),
   });
   if (subnet === config.Subnet) rejectHostNetworkOverlap(draft, subnet);
   const gateway = chooseGateway(subnet, config.Gateway);
   rejectRangeOutsideSubnet(subnet, config.IPRange ?? "");
+  used.addIpv4(subnet);
   return { subnet, gateway };
-}
-
-/**
- * Returns the networks whose subnets must not overlap the subnet of a new network. If the subnet is chosen
- * automatically, removed networks are included too. Reusing the subnet of a removed network would make new tasks wait
- * until the old tasks have stopped.
- */
-function listCompetingNetworks(draft: Draft, requestedSubnet = ""): readonly Network[] {
-  return requestedSubnet === "" ? [...draft.networks()] : listActiveNetworks(draft);
 }
 
 function rejectNodeAddressOverlap(draft: Draft, subnet: string): void {

@@ -4,7 +4,7 @@ import type { BackupRun } from "../../../model/backup/run.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { backupLabel, getBackupPolicy } from "../../../model/labels/features/backups.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
-import { isDatabaseDirectory } from "../../volume/writers.ts";
+import { isDatabaseDirectory } from "../../../model/volume/database.ts";
 
 /** Clients commonly time out after this long. */
 const longPauseMs = 30_000;

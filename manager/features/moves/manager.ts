@@ -1,6 +1,6 @@
 import { moveDataChannel } from "../../../model/volume/move-protocol.ts";
 import { describeRenamedVolumes, getWriterWarnings } from "../../volume/writers.ts";
-import type { ManagerFeature } from "../feature.ts";
+import { isRevisionStep, type ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
 import { copyCommands } from "./copies/commands.ts";
 import { createMoveController } from "./io/move-controller.ts";
@@ -8,10 +8,13 @@ import { authorizeMoveData } from "./move-channel.ts";
 
 export const managerFeature: ManagerFeature = {
   commands: { ...commands, ...copyCommands },
-  checkService: (draft, spec, { service, beforeRevision }) => [
-    ...getWriterWarnings(draft, spec, service),
-    ...(beforeRevision === undefined ? describeRenamedVolumes(draft, spec, service) : []),
-  ],
+  checkService: (draft, spec, check) =>
+    isRevisionStep(check)
+      ? []
+      : [
+          ...getWriterWarnings(draft, spec, check.service),
+          ...(check.beforeRevision === undefined ? describeRenamedVolumes(draft, spec, check.service) : []),
+        ],
   createControllers: (port) => [createMoveController(port)],
   channels: { [moveDataChannel]: authorizeMoveData },
 };

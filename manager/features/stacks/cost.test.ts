@@ -1,4 +1,7 @@
 import { expect, type MockInstance, test, vi } from "vitest";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { networkSpec } from "../../plan/scenario/spec.ts";
+import { Table } from "../../store/table.ts";
 import { StackCluster } from "./test/cluster.ts";
 
 function repeat(count: number, create: (index: number) => string): readonly string[] {
@@ -43,4 +46,111 @@ test("compares about ten times as many pairs for ten times as many services on o
       ({ world }) => vi.spyOn(world.state, "all"),
     );
   expect((await count(50)) / (await count(5))).toBeLessThan(12);
+});
+
+/** Returns the number of rows that the work reads through scans and index lookups, in the state and in all drafts. */
+async function countRowReads(work: () => Promise<unknown>): Promise<number> {
+  const { all, find, has } = Table.prototype;
+  let rows = 0;
+  // `vi.spyOn` would keep every result in memory.
+  Object.assign(Table.prototype, {
+    *all() {
+      for (const row of all.call(this)) {
+        rows += 1;
+        yield row;
+      }
+    },
+    find(name: string, key: string) {
+      const found = find.call(this, name, key);
+      rows += found.length;
+      return found;
+    },
+    has(name: string, key: string, isHidden?: (row: unknown) => boolean) {
+      return has.call(this, name, key, (row) => {
+        rows += 1;
+        return isHidden?.(row) === true;
+      });
+    },
+  });
+  try {
+    await work();
+    return rows;
+  } finally {
+    Object.assign(Table.prototype, { all, find, has });
+  }
+}
+
+/** Compares the work for 200 objects with the work for 50. Linear growth gives 4, and quadratic growth 16. */
+async function expectLinearGrowth(work: (cluster: StackCluster, count: number) => Promise<unknown>): Promise<void> {
+  const count = (objects: number): Promise<number> => countRowReads(() => work(new StackCluster(), objects));
+  expect((await count(200)) / (await count(50))).toBeLessThan(5);
+}
+
+function toFile(count: number, line: string): Record<string, string> {
+  return Object.fromEntries(repeat(count, String).map((index) => [`s${index}`, line.replaceAll("#", index)]));
+}
+
+test.each([
+  "volume=data:/data",
+  "volume=data:/data constraint=node.labels.zone==none",
+  "volume=data:/var/lib/mysql",
+  "volume=data:/data skein.standby=30s",
+  "volume=data:/data:ro skein.standby=30s",
+])("reads a linear number of rows for a dry run of services with %s", (line) =>
+  expectLinearGrowth(({ admin }, count) => admin.deploy(toFile(count, `replicas=1 ${line}`), { DryRun: true })),
+);
+
+test("reads a linear number of rows to deploy services on one volume that no node can run", () =>
+  expectLinearGrowth(({ admin }, count) =>
+    admin.deploy(toFile(count, "replicas=1 network= volume=data:/data constraint=node.labels.zone==none")),
+  ));
+
+test.each([{}, { EnableIPv6: true }, { Options: { encrypted: "" } }])(
+  "reads a linear number of rows for a dry run of networks with %j",
+  (settings) =>
+    expectLinearGrowth(({ admin }, count) => {
+      const names = ["shop_default", ...repeat(count, (index) => `shop_n${index}`)];
+      const Networks = names.map((name) => ({
+        ...networkSpec(name, []),
+        Labels: { [stackLabel]: "shop" },
+        ...settings,
+      }));
+      return admin.deploy({ web: "" }, { Networks, DryRun: true });
+    }),
+);
+
+test("gives the networks of one deploy distinct subnets and VXLAN IDs, and rejects an overlap between them", async () => {
+  const { admin, world } = new StackCluster();
+  const deploy = (...options: readonly string[]) => {
+    const Networks = options.map((option, index) => ({
+      ...networkSpec(index === 0 ? "shop_default" : `shop_n${index}`, [option]),
+      Labels: { [stackLabel]: "shop" },
+    }));
+    return admin.deploy({ web: "" }, { Networks });
+  };
+  await expect(deploy("", "subnet=10.0.1.128/25")).rejects.toThrow("10.0.1.128/25 and 10.0.1.0/24");
+  await deploy("", "subnet=10.0.2.0/23", "");
+  expect([...world.state.networks()].filter(({ kind }) => kind === "overlay")).toMatchObject([
+    { subnet: "10.0.1.0/24", vni: 4_097 },
+    { subnet: "10.0.2.0/23", vni: 4_098 },
+    { subnet: "10.0.4.0/24", vni: 4_099 },
+  ]);
+});
+
+test("prints at most two warnings per service about many writers of a standby volume", async () => {
+  const file = toFile(30, "replicas=1 volume=data:/data skein.standby=30s");
+  const { Warnings } = await new StackCluster().admin.deploy(file, { DryRun: true });
+  const blocked = Warnings.filter((warning) => warning.includes("cannot be refreshed"));
+  expect(blocked.length).toBeLessThanOrEqual(60);
+  expect(blocked[0]).toContain("service shop_s0 cannot be refreshed while service shop_s1 (one of several");
+});
+
+test("finds the database and the standby copy among many other users of a volume", async () => {
+  const file = {
+    ...toFile(30, "replicas=1 volume=data:/files"),
+    db: "replicas=1 volume=data:/var/lib/mysql skein.standby=30s",
+  };
+  const { Warnings } = await new StackCluster().admin.deploy(file, { DryRun: true });
+  expect(Warnings.join("\n")).toMatch(/shop_s29 and service shop_db can both write/);
+  expect(Warnings.join("\n")).toMatch(/shop_db cannot be refreshed while service shop_s29 can/);
 });

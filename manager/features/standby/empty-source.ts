@@ -4,10 +4,10 @@ import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { formatVolumeIgnoreLabel, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { isDatabaseDirectory } from "../../../model/volume/database.ts";
 import { listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
 import { listVolumes } from "../../operations/replica.ts";
 import { describeEmptiedVolume } from "../../volume/move-checks.ts";
-import { isDatabaseDirectory } from "../../volume/writers.ts";
 
 /* Decides whether a refresh may copy a replica that has no files. */
 

@@ -1,7 +1,7 @@
 import type { ChannelAuthorizer } from "../../../model/node/channel.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import { type StandbyDataRequest, standbyDataChannel } from "../../../model/volume/standby-protocol.ts";
-import type { ManagerFeature } from "../feature.ts";
+import { isRevisionStep, type ManagerFeature } from "../feature.ts";
 import { assignments } from "./assignments.ts";
 import { commands } from "./commands.ts";
 import { createStandbyController } from "./io/standby-controller.ts";
@@ -25,6 +25,7 @@ export const managerFeature: ManagerFeature = {
   channels: { [standbyDataChannel]: authorizeData },
   explainOutage,
   checkNodeRemoval: rejectRemovalWithCopy,
-  checkService: (draft, spec, { service, context }) => listSpecWarnings(draft, spec, service?.id, context.now),
+  checkService: (draft, spec, check) =>
+    isRevisionStep(check) ? [] : listSpecWarnings(draft, spec, check.service?.id, check.context.now),
   listMeasuredCosts: listCostWarnings,
 };

@@ -7,13 +7,12 @@ import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/feat
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getHostname, getNodeName } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { getServingService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isDatabaseDirectory } from "../../../model/volume/database.ts";
 import { listUnownedStandbys, unknownOrigin } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { getDemand } from "../../../scheduler/load.ts";
-import { listWritableSources } from "../../volume/sidecars.ts";
-import { isDatabaseDirectory } from "../../volume/writers.ts";
+import { listBlockedRefreshes } from "./blocked-refreshes.ts";
 import { describeOverrun, findOverrun, findSlowdown } from "./schedule.ts";
 
 /** Returns the obstacles to standby copies that follow from a new spec, so that a deploy can print them. */
@@ -23,17 +22,7 @@ export function listSpecWarnings(
   id: ServiceId | undefined,
   now: Instant,
 ): readonly string[] {
-  const sources = getNodeVolumeSources(spec.TaskTemplate);
-  const others = [...new Set(sources.flatMap((source) => [...view.servicesMounting(source)]))]
-    .filter((other) => other.id !== id && other.removedAt === undefined)
-    .map((other) => getServingService(other).spec);
-  const warnings = others.flatMap((other) => {
-    // The caller may not have access to other stacks.
-    const isVisible = other.Labels[stackLabel] === spec.Labels[stackLabel];
-    const own = { spec, name: `service ${spec.Name}` };
-    const sharer = { spec: other, name: isVisible ? `service ${other.Name}` : "a service of another stack" };
-    return [describeWriter(view, own, sharer), describeWriter(view, sharer, own)];
-  });
+  const warnings: (string | undefined)[] = [...listBlockedRefreshes(view, spec, id)];
   if (id === undefined) warnings.push(describeUnusedCopy(view, spec));
   const policy = getStandbyPolicy(spec);
   if (policy !== undefined)
@@ -46,24 +35,7 @@ export function listSpecWarnings(
   return [...new Set(warnings.filter((warning) => warning !== undefined))];
 }
 
-interface NamedSpec {
-  readonly spec: ServiceSpec;
-  readonly name: string;
-}
-
-function describeWriter(view: View, owner: NamedSpec, writer: NamedSpec): string | undefined {
-  const { Mode, TaskTemplate } = writer.spec;
-  // A job only delays a refresh.
-  const keepsRunning = Mode.Global !== undefined || (Mode.Replicated?.Replicas ?? 0) > 0;
-  if (getStandbyPolicy(owner.spec) === undefined || !keepsRunning) return undefined;
-  const sources = getNodeVolumeSources(owner.spec.TaskTemplate).filter((source) => !/\{\{.*Service/s.test(source));
-  const shared = listWritableSources(TaskTemplate).find((source) => sources.includes(source));
-  const mayShareNode = [...view.nodes()].some((node) => isAllowed(owner.spec, node) && isAllowed(writer.spec, node));
-  if (shared === undefined || !mayShareNode) return undefined;
-  return `the standby copy of ${owner.name} cannot be refreshed while ${writer.name} can write to volume ${shared}: make that mount read-only`;
-}
-
-function isAllowed({ TaskTemplate }: NamedSpec["spec"], node: Node): boolean {
+function isAllowed({ TaskTemplate }: ServiceSpec, node: Node): boolean {
   return satisfiesConstraints(getConstraints(TaskTemplate), node);
 }
 

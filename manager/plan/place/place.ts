@@ -290,7 +290,8 @@ class GroupPlacer {
     this.#group.dependsOnVolumes = true;
     if (location.kind === "wait") this.#tasksAwaitingVolumes.add(task.id);
     if (location.kind !== "anywhere") return locatedTask;
-    const host = location.preferred
+    const host = location
+      .listPreferred()
       .flatMap((nodeId) => this.#cycle.clusterIndex.fleet.get(nodeId) ?? [])
       .find((candidate) => confirmPlacement(group, candidate, (nodeId) => serviceLoad.liveOn(nodeId)) === undefined);
     return host === undefined ? locatedTask : this.#assign(locatedTask, host, assignedMessage);

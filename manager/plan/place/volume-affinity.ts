@@ -72,13 +72,19 @@ export class SlotVolumeLocator {
       const reason = `waiting for the previous task on ${getHostname(writerNode)}, which may have written to its volumes`;
       return { kind: "wait", reason, isBrief: true };
     }
-    if (location.preferred.length === 0) return location;
-    // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume behind,
-    // which would otherwise draw every later attempt to the same node. A task with other volumes was no such attempt.
-    const sources = getNodeVolumeSources(spec);
-    const attempts = tasks.filter((task) => getNodeVolumeSources(task.spec).some((source) => sources.includes(source)));
-    const triedNodes = new Set(attempts.map(({ nodeId }) => nodeId));
-    return { ...location, preferred: location.preferred.filter((id) => !triedNodes.has(id)) };
+    const listPreferred = (): readonly NodeId[] => {
+      const preferred = location.listPreferred();
+      if (preferred.length === 0) return preferred;
+      // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume behind,
+      // which would otherwise draw every later attempt to the same node. A task with other volumes was no such attempt.
+      const sources = getNodeVolumeSources(spec);
+      const attempts = tasks.filter((task) =>
+        getNodeVolumeSources(task.spec).some((source) => sources.includes(source)),
+      );
+      const triedNodes = new Set(attempts.map(({ nodeId }) => nodeId));
+      return preferred.filter((id) => !triedNodes.has(id));
+    };
+    return { kind: "anywhere", listPreferred };
   }
 
   /**

@@ -12,6 +12,7 @@ import { fingerprintsQuery, moveProgressQuery } from "../../../../model/parse/no
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getOldCopy } from "../../../../model/volume/copy-state.ts";
+import { isDatabaseDirectory } from "../../../../model/volume/database.ts";
 import { detectLostFiles } from "../../../../model/volume/emptied-volumes.ts";
 import { type ActiveMove, isMoveActive, type MoveStep } from "../../../../model/volume/move.ts";
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
@@ -28,7 +29,6 @@ import {
   listOldCopiesToKeep,
   mayStopSlot,
 } from "../../../volume/move-checks.ts";
-import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { findNodeProblem, listConfigs } from "./node-checks.ts";
 import { acceptsMoves, runMoveOperation } from "./port.ts";
 

@@ -16,6 +16,7 @@ import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { StackDeployResponse, StackObjectChange } from "../../../../model/stack/api.ts";
 import { type DeployOrder, orderDeploy } from "../../../../model/stack/order.ts";
 import { requireUnusedForAuth } from "../../../../model/stack/pruned-auth.ts";
+import { NetworkAllocations } from "../../../control/network/allocations.ts";
 import { shareImage } from "../../../control/service/share-image.ts";
 import { isSameStackObject } from "../../../control/service/stack.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
@@ -72,7 +73,7 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
   const { id: stack, pruned, dnsNames, rollbackTo } = proposal;
   const objects = createDraft(draft);
   const [warnings, notes] = [[...proposal.warnings], [...(proposal.notes ?? [])]];
-  const networks = yield* mapPausably(proposal.networks, (spec) => createNetwork(objects, spec, actor, warnings));
+  const networks = yield* createNetworks(objects, proposal.networks, actor, warnings);
   const files = yield* storeFiles(objects, proposal, actor);
   const requested = yield* mapPausably(proposal.services, (service) =>
     withSubject(`service ${service.spec.Name}`, (): RequestedService => {
@@ -147,6 +148,21 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
       ...(atRisk.length > 0 && { AtRisk: atRisk }),
     },
   };
+}
+
+function* createNetworks(
+  draft: Draft,
+  specs: readonly NetworkSpec[],
+  actor: Actor,
+  warnings: string[],
+): Pausable<readonly StackObjectChange[]> {
+  // Most deploys create no network.
+  const hasNew = specs.some(({ Name }) => draft.networkByName(Name) === undefined);
+  const context = {
+    ...actor.context,
+    ...(hasNew && { networkAllocations: new NetworkAllocations([...draft.networks()]) }),
+  };
+  return yield* mapPausably(specs, (spec) => createNetwork(draft, spec, { ...actor, context }, warnings));
 }
 
 function createNetwork(draft: Draft, spec: NetworkSpec, actor: Actor, warnings: string[]): StackObjectChange {

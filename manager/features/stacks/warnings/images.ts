@@ -7,8 +7,8 @@ import { type ConfiguredService, isJob } from "../../../../model/service/service
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { listDataSources } from "../../../../model/stack/spec.ts";
 import { isRunning } from "../../../../model/task/task.ts";
+import { isDatabaseDirectory } from "../../../../model/volume/database.ts";
 import { formatVolumeName } from "../../../../model/volume/display-name.ts";
-import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { getSpec, hasSucceeded, listDeploys, listWrittenNames } from "../history.ts";
 import type { Transition } from "./transition.ts";
 

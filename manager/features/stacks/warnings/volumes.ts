@@ -1,8 +1,8 @@
 import { isDataMount } from "../../../../model/service/mount-kind.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
 import type { Mount } from "../../../../model/service/spec.ts";
+import { isDatabaseDirectory } from "../../../../model/volume/database.ts";
 import { formatVolumeName } from "../../../../model/volume/display-name.ts";
-import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
 
 interface AbandonedData {

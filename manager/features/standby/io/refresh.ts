@@ -12,6 +12,7 @@ import { parseCaptureId, parseCaptureReport, parseStageReport } from "../../../.
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getStandbyState } from "../../../../model/volume/copy-state.ts";
+import { isDatabaseDirectory } from "../../../../model/volume/database.ts";
 import {
   detectLostFiles,
   isRuntimeDirectory,
@@ -37,7 +38,6 @@ import { findPlacementProblem } from "../../../plan/explain.ts";
 import { findSourceProblem } from "../../../volume/move-checks.ts";
 import { isReader } from "../../../volume/sidecars.ts";
 import type { RefreshResult } from "../../../volume/standby-transitions.ts";
-import { isDatabaseDirectory } from "../../../volume/writers.ts";
 import { findEmptySourceProblem } from "../empty-source.ts";
 import { getNodeName } from "../replica.ts";
 import { countFailedPause, describeOverrun, getScheduleState, predictOverrun } from "../schedule.ts";
