@@ -1,8 +1,11 @@
 import type { NetworkId } from "../../base/id.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import { getOwner, listOuterStackKeys } from "../../model/cluster/nested-stacks.ts";
 import type { Rows, TableName } from "../../model/cluster/view.ts";
 import { tolerateInvalidSpec } from "../../model/compat/services.ts";
 import { getCoveringWildcard, listRouteReferences } from "../../model/http/claims.ts";
 import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
+import { listPathKeys } from "../../model/http/path-keys.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
@@ -42,8 +45,14 @@ export const indexes = {
      * released as soon as a user removes the service.
      */
     port: (service: Service) => (service.removedAt === undefined ? publishedPorts(service).map(portKey) : undefined),
+    ingressPort: (service: Service) =>
+      service.removedAt === undefined
+        ? publishedPorts(service).flatMap((port) => (port.PublishMode === "ingress" ? [portKey(port)] : []))
+        : undefined,
     trait: getTraits,
     stack: (service: Service) => tolerateInvalidSpec(() => service.spec.Labels[stackLabel], undefined),
+    outerStack: indexByOuterStack((labels) => labels[stackLabel]),
+    routePath: indexByRoutes((routes) => routes.flatMap(listPathKeys)),
     /** The hosts and wildcards of the service's routes. */
     host: indexByRoutes((routes) => routes.flatMap(getAllHosts)),
     /** The wildcard names that would match the hosts of the service's routes. */
@@ -97,10 +106,12 @@ export const indexes = {
     name: (network) => (network.removedAt === undefined ? nameKey(network.spec.Name) : undefined),
     /** Encrypted networks that are not removed, by kind. */
     encrypted: (network) => (isEncrypted(network) && network.removedAt === undefined ? network.kind : undefined),
+    ingress: (network) => (network.kind === "ingress" && network.removedAt === undefined ? "yes" : undefined),
+    outerStack: indexByOuterStack((labels) => labels[stackLabel]),
     removed: (network) => (network.removedAt === undefined ? undefined : "yes"),
   },
-  secret: { name: (secret) => nameKey(secret.spec.Name) },
-  config: { name: (config) => nameKey(config.spec.Name) },
+  secret: { name: (secret) => nameKey(secret.spec.Name), outerStack: indexByOuterStack(getOwner) },
+  config: { name: (config) => nameKey(config.spec.Name), outerStack: indexByOuterStack(getOwner) },
   volume: {
     name: (volume) => volume.name,
     node: (volume) => volume.nodeId,
@@ -182,6 +193,12 @@ function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined):
   ];
   return (service) =>
     tolerateInvalidSpec(() => (service.removedAt === undefined ? listKeys(service) : undefined), undefined);
+}
+
+function indexByOuterStack(
+  getStack: (labels: Labels) => string | undefined,
+): IndexKeyGetter<{ readonly spec: { readonly Labels: Labels } }> {
+  return (row) => tolerateInvalidSpec(() => listOuterStackKeys(getStack(row.spec.Labels)), undefined);
 }
 
 function indexByRoutes(keysOf: (routes: readonly HttpRoute[]) => readonly string[]): IndexKeyGetter<Service> {

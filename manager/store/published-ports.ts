@@ -16,7 +16,7 @@ import { getRoutes, hasRoutes } from "./routes.ts";
 /** Throws if a port that the spec publishes is used by another service, by the cluster itself or by a host process. */
 export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
   const ports = spec.EndpointSpec?.Ports ?? [];
-  if (ports.some((port) => port.PublishMode === "ingress") && !hasIngress(view)) {
+  if (ports.some((port) => port.PublishMode === "ingress") && !view.has("network", "ingress", "yes")) {
     throw new SkeinError("PRECONDITION", {
       reason: "service needs ingress network, but no ingress network is present",
     });
@@ -33,7 +33,8 @@ export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Serv
     if (spec.Labels[takePortsLabel] !== "true") rejectHostListeners(port, nodes);
   }
   for (const port of published) {
-    for (const other of view.find("service", "port", portKey(port))) {
+    // Any number of services can share a port in host mode.
+    for (const other of view.find("service", port.PublishMode === "host" ? "ingressPort" : "port", portKey(port))) {
       if (other.id !== own?.id) rejectSharedPort(port, other);
     }
   }
@@ -86,10 +87,6 @@ function reserveProxyPorts(view: IndexedView, spec: ServiceSpec, own: Service | 
 
 function getTunnelPorts(cluster: Cluster | undefined): readonly (number | undefined)[] {
   return [cluster?.dataPathPort, getEncryption(cluster)?.port];
-}
-
-function hasIngress(view: IndexedView): boolean {
-  return [...view.networks()].some((network) => network.kind === "ingress" && network.removedAt === undefined);
 }
 
 /**

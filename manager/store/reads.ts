@@ -3,6 +3,7 @@ import type { Grant } from "../../model/cluster/access.ts";
 import type { AuditBatch } from "../../model/cluster/audit.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { IdempotencyRecord } from "../../model/cluster/idempotency.ts";
+import { getOwner, toOuterStackKey } from "../../model/cluster/nested-stacks.ts";
 import type { Rows, TableName, View } from "../../model/cluster/view.ts";
 import type { Volume, VolumeReport } from "../../model/cluster/volume.ts";
 import type { Network } from "../../model/network/network.ts";
@@ -71,6 +72,14 @@ export abstract class BaseView extends FeatureView implements IndexedView {
   }
   serviceByName(name: string): Service | undefined {
     return this.find("service", "name", nameKey(name)).find(({ spec }) => spec.Name === name);
+  }
+  servicesNamed(name: string): Iterable<Service> {
+    return this.find("service", "name", nameKey(name));
+  }
+  nestedStacks(stack: string): ReadonlySet<string> {
+    const tables = ["service", "network", "secret", "config"] as const;
+    const rows = tables.flatMap((table) => this.find(table, "outerStack", toOuterStackKey(stack)));
+    return new Set(rows.map(({ spec }) => getOwner(spec.Labels)));
   }
   services(): Iterable<Service> {
     return this.all("service");

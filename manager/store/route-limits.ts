@@ -4,12 +4,15 @@ import { getAllHosts } from "../../model/http/route.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { referenceKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 
 interface RouteLimit {
   readonly subject: string;
   readonly max: number;
   readonly list: (spec: SharedSpec) => ReadonlySet<string>;
+  readonly index: "host" | "routeReference";
+  readonly toKey: (name: string) => string;
   readonly fix: string;
 }
 
@@ -19,12 +22,16 @@ const limits: readonly RouteLimit[] = [
     subject: "host names (labels skein.http.host and skein.http.redirect-from)",
     max: 1_000,
     list: getHostNames,
+    index: "host",
+    toKey: (name) => name,
     fix: "remove host names, or replace them with a wildcard such as *.example.com",
   },
   {
     subject: "password secrets (label skein.http.auth)",
     max: 32,
     list: (spec) => new Set(getServiceSettings(spec).routes.flatMap(({ authSecretName }) => authSecretName ?? [])),
+    index: "routeReference",
+    toKey: (name) => referenceKey("secret", name),
     fix: "use the same secret for several routes",
   },
 ];
@@ -37,15 +44,13 @@ export function requireRoutesWithinLimits(view: IndexedView, spec: ServiceSpec, 
   const { routes } = getServiceSettings(spec);
   if (routes.length === 0) return;
   const owner = getQuotaOwner(spec);
-  const services = view.find("service", "trait", "routed").filter((service) => getQuotaOwner(service.spec) === owner);
-  for (const { subject, max, list, fix } of limits) {
-    const unknown = new Set(list(spec));
-    for (const service of services) {
-      if (unknown.size === 0) break;
-      for (const name of list(service.spec)) unknown.delete(name);
-    }
+  const isSameOwner = (service: Service): boolean => getQuotaOwner(service.spec) === owner;
+  for (const { subject, max, list, index, toKey, fix } of limits) {
+    const isKnown = (name: string): boolean =>
+      view.has("service", index, toKey(name), (other) => !isSameOwner(other) || !list(other.spec).has(name));
     // The count can grow only with a name that the stack does not have yet.
-    if (unknown.size === 0) continue;
+    if ([...list(spec)].every(isKnown)) continue;
+    const services = view.find("service", "trait", "routed").filter(isSameOwner);
     const countNames = (specs: readonly SharedSpec[]): number => {
       const names = new Set<string>();
       for (const each of specs) for (const name of list(each)) names.add(name);

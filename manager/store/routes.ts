@@ -10,6 +10,7 @@ import {
   type RouteReference,
 } from "../../model/http/claims.ts";
 import { findContentProblem } from "../../model/http/file-content.ts";
+import { listOverlapKeys } from "../../model/http/path-keys.ts";
 import { isReservation } from "../../model/http/reservation.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { listLabeledRoutes, listWeakenedUrls } from "../../model/http/serving-route.ts";
@@ -125,12 +126,14 @@ function listClaimConflicts(
 function listHostUsers(view: IndexedView, names: ReadonlySet<string>): readonly Service[] {
   if (names.size <= hostLookupsMax)
     return [...new Set([...names].flatMap((name) => view.find("service", "host", name)))];
-  return view.find("service", "trait", "routed").filter(({ spec }) => {
-    const hosts = getHostNames(spec);
-    const [fewer, more] = hosts.size < names.size ? [hosts, names] : [names, hosts];
-    for (const name of fewer) if (more.has(name)) return true;
-    return false;
-  });
+  return view.find("service", "trait", "routed").filter((service) => usesAnyHost(service, names));
+}
+
+function usesAnyHost({ spec }: Service, names: ReadonlySet<string>): boolean {
+  const hosts = getHostNames(spec);
+  const [fewer, more] = hosts.size < names.size ? [hosts, names] : [names, hosts];
+  for (const name of fewer) if (more.has(name)) return true;
+  return false;
 }
 
 /** Each lookup in the index can return every service of a stack, so a single scan is cheaper for more names. */
@@ -150,8 +153,32 @@ export function findReferencedSecretOrConfig(
 /** Returns the labels of the other services whose routes match a host of this service, or of its `next` spec. */
 export function listHostSharers(view: IndexedView, own: Service | undefined, next?: ServiceSpec): readonly Labels[] {
   const routes = [...getRoutes(own), ...(next ? getServiceSettings(next).routes : [])];
-  const names = new Set([...new Set(routes.map(({ hosts }) => hosts))].flat().flatMap(withCoveringWildcard));
-  return listHostUsers(view, names).flatMap(({ id, spec }) => (id === own?.id ? [] : [spec.Labels]));
+  return listHostUsers(view, listMatchingNames(routes)).flatMap(({ id, spec }) =>
+    id === own?.id ? [] : [spec.Labels],
+  );
+}
+
+/**
+ * Like `listHostSharers`, but may omit the services that have no path above or below a path of this service. A deploy
+ * can have thousands of services on one host.
+ */
+export function listUrlSharers(view: IndexedView, own: Service | undefined, next: ServiceSpec): readonly Labels[] {
+  const routes = [...getRoutes(own), ...getServiceSettings(next).routes];
+  const names = listMatchingNames(routes);
+  let userCount = 0;
+  // Many services can also have the same path on different hosts, and then the lookup by host is cheaper.
+  const isCrowded = [...names].some((name) => view.has("service", "host", name, () => ++userCount <= hostUsersMax));
+  if (!isCrowded) return listHostSharers(view, own, next);
+  const keys = [...new Set(routes.flatMap(listOverlapKeys))];
+  return [...new Set(keys.flatMap((key) => view.find("service", "routePath", key)))]
+    .filter((other) => other.id !== own?.id && usesAnyHost(other, names))
+    .map(({ spec }) => spec.Labels);
+}
+
+const hostUsersMax = 20;
+
+function listMatchingNames(routes: readonly HttpRoute[]): ReadonlySet<string> {
+  return new Set([...new Set(routes.map(({ hosts }) => hosts))].flat().flatMap(withCoveringWildcard));
 }
 
 /** Whether any service has a route. */

@@ -67,7 +67,11 @@ export interface View extends StackView {
   nodes(): Iterable<Node>;
   service(id: ServiceId): Service | undefined;
   serviceByName(name: string): Service | undefined;
+  /** Unlike `serviceByName`, ignores case, as DNS does. */
+  servicesNamed(name: string): Iterable<Service>;
   services(): Iterable<Service>;
+  /** Includes each stack that has objects, and whose name begins with this stack's name and a separator. */
+  nestedStacks(stack: string): ReadonlySet<string>;
   task(id: TaskId): Task | undefined;
   tasks(): Iterable<Task>;
   tasksOfService(id: ServiceId): Iterable<Task>;

@@ -21,10 +21,13 @@ export function* addReleaseDependencies(
 ): Pausable<ReadonlyMap<string, readonly string[]>> {
   const existingNames = new Set(existing.map(({ Name }) => Name));
   const releases = specs.filter(({ Labels }) => Labels[releaseLabels.command] !== undefined);
-  // Two new services start together: there is no old version to protect, and the command may need the other service.
-  const listPeers = (spec: OrderedSpec, candidates: readonly OrderedSpec[]): readonly string[] =>
-    (existingNames.has(spec.Name) ? candidates : candidates.filter(({ Name }) => existingNames.has(Name)))
-      .filter((other) => other !== spec && hasSameImage(spec, other))
+  const [allByImage, releasesByImage] = [groupByImage(specs), groupByImage(releases)];
+  const positions = new Map(specs.map((spec, position) => [spec, position]));
+  const listPeers = (spec: OrderedSpec, candidates: SpecsByImage): readonly string[] =>
+    [...new Set(listImageKeys(spec).flatMap((key) => candidates.get(key) ?? []))]
+      // Two new services start together: there is no old version to protect, and the command may need the other service.
+      .filter((other) => other !== spec && (existingNames.has(spec.Name) || existingNames.has(other.Name)))
+      .sort((left, right) => (positions.get(left) ?? 0) - (positions.get(right) ?? 0))
       .map(({ Name }) => Name);
   for (const spec of releases) {
     addAwaitedServices(graph, stack, spec);
@@ -32,19 +35,21 @@ export function* addReleaseDependencies(
   }
   if (existing.length === 0) return new Map();
   for (const spec of releases) {
-    graph.addDependents(spec.Name, listPeers(spec, specs), "released");
+    graph.addDependents(spec.Name, listPeers(spec, allByImage), "released");
     yield;
   }
 
   const laterReleases = new Map<string, readonly string[]>();
   for (const spec of releases.filter(({ Name }) => !portDonors.includes(Name))) {
+    const peers = listPeers(spec, releasesByImage);
+    if (peers.length === 0) continue;
     const [later, users] = [
       new Set(graph.listDependents(spec.Name, "released")),
       graph.listDependents(spec.Name, "running"),
     ];
     // Every step that waits for this rollout must come after the later command, or the deploy would deadlock.
     const names = yield* filterPausably(
-      listPeers(spec, releases),
+      peers,
       (name) => later.has(name) && graph.addDependents(name, users, "released"),
     );
     if (names.length > 0) laterReleases.set(spec.Name, names);
@@ -61,9 +66,17 @@ function addAwaitedServices(graph: DependencyGraph, stack: string, { Name, Label
   }
 }
 
+type SpecsByImage = ReadonlyMap<string, readonly OrderedSpec[]>;
+
+function groupByImage(specs: readonly OrderedSpec[]): SpecsByImage {
+  const groups = new Map<string, OrderedSpec[]>();
+  for (const spec of specs)
+    for (const key of listImageKeys(spec)) if (groups.get(key)?.push(spec) === undefined) groups.set(key, [spec]);
+  return groups;
+}
+
 /** Services that are built from the same directory have different image names, but the same digest. */
-function hasSameImage(left: OrderedSpec, right: OrderedSpec): boolean {
-  const [leftName, leftDigest] = left.TaskTemplate.ContainerSpec.Image.split("@");
-  const [rightName, rightDigest] = right.TaskTemplate.ContainerSpec.Image.split("@");
-  return leftName === rightName || (leftDigest !== undefined && leftDigest === rightDigest);
+function listImageKeys({ TaskTemplate }: OrderedSpec): readonly string[] {
+  const [name = "", digest] = TaskTemplate.ContainerSpec.Image.split("@");
+  return digest === undefined ? [name] : [name, `@${digest}`];
 }

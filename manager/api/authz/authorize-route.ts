@@ -1,12 +1,13 @@
 import { type ErrorCode, SkeinError } from "../../../base/error.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { AuthorizationError } from "../../authz/rbac/errors.ts";
 import { withPreviews } from "../../authz/rbac/previews.ts";
 import { createNameRedactor } from "../../authz/rbac/redact-names.ts";
-import { getOwner, withOwnerLabel } from "../../authz/rbac/stack-owner.ts";
+import { withOwnerLabel } from "../../authz/rbac/stack-owner.ts";
 import { getVisibleAuthor, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
 import type { CommittedChange, ManagerBackend, ReadBackend, SwarmEvent } from "../backend.ts";
 import type { Call, ClusterRoute } from "../call.ts";

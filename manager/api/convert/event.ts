@@ -1,8 +1,8 @@
+import { ownerLabel } from "../../../model/cluster/nested-stacks.ts";
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
-import { ownerLabel } from "../../authz/rbac/stack-owner.ts";
 import type { CommittedChange, SwarmEvent } from "../backend.ts";
 
 /** Converts a committed change to a Docker event. Returns undefined if Docker has no such event. */

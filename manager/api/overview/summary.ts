@@ -16,6 +16,7 @@ import type {
   LiveService,
   LiveTask,
 } from "../../../model/api/live.ts";
+import { ownerLabel } from "../../../model/cluster/nested-stacks.ts";
 import type { TableName, View } from "../../../model/cluster/view.ts";
 import { listRouteReferences } from "../../../model/http/claims.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
@@ -33,7 +34,6 @@ import { getCurrentRevision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
-import { ownerLabel } from "../../authz/rbac/stack-owner.ts";
 
 /*
  * Converts a table's rows to summaries for cluster-wide lists and maps. The summaries are small, because the dashboard

@@ -20,6 +20,7 @@ import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service, SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { listStacks } from "../../authz/rbac/stack-owner.ts";
 import { requireAccess } from "../../control/test/features.ts";
 import { createSnapshotLister, type SnapshotLister } from "../../features/backups/io/repository.ts";
 import { createUsageCollector } from "../../features/monitoring/io/usage-collector.ts";
@@ -96,6 +97,9 @@ export class FakeManager implements ManagerBackend {
       nodes: () => node.values(),
       service: (id) => service.get(id),
       serviceByName: (name) => [...service.values()].find((row) => row.spec.Name === name),
+      servicesNamed: (name) =>
+        [...service.values()].filter((row) => row.spec.Name.toLowerCase() === name.toLowerCase()),
+      nestedStacks: () => listStacks(this.view()),
       services: () => service.values(),
       task: (id) => task.get(id),
       tasks: () => task.values(),

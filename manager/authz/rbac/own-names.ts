@@ -1,11 +1,12 @@
 import { isPreviewScope } from "../../../base/preview.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
+import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { expandServiceName } from "../../../model/service/volume-name.ts";
 import { permissionError } from "./errors.ts";
-import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks } from "./stack-owner.ts";
+import { findStackByPrefix, hasStackPrefix, isNamedAfter } from "./stack-owner.ts";
 
 /* Keeps the names and labels of a stack-scoped caller's objects inside the caller's stacks. */
 
@@ -23,7 +24,7 @@ export function requireOwnStack(caller: Caller, kind: string, object: NamedObjec
   const stacks = listWritableStacks(caller);
   const stack =
     getStack(kind, object.Labels) || (findStackByPrefix(caller, object.Name) ?? listGrantedStacks(caller)[0] ?? "");
-  if (!stacks.includes(stack) || isNamedAfter(stack, object.Name, listStacks(all))) {
+  if (!stacks.includes(stack) || isNamedAfter(stack, object.Name, all.nestedStacks(stack))) {
     requireOwnLabels(caller, kind, object);
     return;
   }

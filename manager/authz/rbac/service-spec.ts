@@ -20,7 +20,7 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import { AuthorizationError, notFoundError, permissionError } from "./errors.ts";
 import { isOwnVolume } from "./own-names.ts";
 import { listSpecPrivileges } from "./privileges.ts";
-import { findStackByPrefix, listStacks } from "./stack-owner.ts";
+import { findStackByPrefix } from "./stack-owner.ts";
 import type { ClusterViews } from "./visible-view.ts";
 import { belongsToOwnStack } from "./visible-view.ts";
 
@@ -195,12 +195,8 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
   ];
   const stack = spec.Labels[stackLabel] ?? "";
   const hostname = getSampleHostname(spec);
-  // DNS names are case-insensitive.
-  const hiddenNames = new Set(
-    [...all.services()]
-      .filter(({ id, removedAt }) => removedAt === undefined && visible.service(id) === undefined)
-      .map((service) => service.spec.Name.toLowerCase()),
-  );
+  const isHiddenName = (name: string): boolean =>
+    [...all.servicesNamed(name)].some(({ id }) => visible.service(id) === undefined);
   for (const { Target, Aliases = [] } of getAttachments(spec)) {
     const network = visible.network(asId(Target)) ?? visible.networkByName(Target);
     // Some names are always allowed. One is the service's short name from the compose file, which `stack deploy` adds as
@@ -212,7 +208,7 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
     const isDenied = (alias: string): boolean => {
       const isForeign = mayBelongToOtherStack(caller, alias) || isForeignDomain(stack, alias);
       if (isShared && !allowedAliases.has(alias) && isForeign) return true;
-      return hiddenNames.has(alias.toLowerCase()) && (isShared || isUsedByOtherStack(network?.id, { all, visible }));
+      return isHiddenName(alias) && (isShared || isUsedByOtherStack(network?.id, { all, visible }));
     };
     if (isDenied(hostname) || (isShared && hostname.includes("{{") && hostname !== previousHostname)) {
       const fix = `use a hostname that begins with "${stack}_", and use only templates such as {{.Task.Slot}}`;
@@ -252,7 +248,7 @@ function isUsedByOtherStack(networkId: string | undefined, { all, visible }: Clu
 /** Throws if the containers use another stack's volume, label or DNS name. */
 function rejectOtherStackResources(caller: Caller, spec: ServiceSpec, rows: SpecContext): void {
   const stack = spec.Labels[stackLabel] ?? "";
-  const stacks = listStacks(rows.all);
+  const stacks = rows.all.nestedStacks(stack);
   const { Labels = {}, Mounts = [] } = spec.TaskTemplate.ContainerSpec;
   requireOwnStackLabel(caller, "containers", Labels);
   for (const { Type, Source = "", VolumeOptions } of Mounts) {

@@ -1,20 +1,8 @@
 import type { Permissions } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
-import type { Labels } from "../../../model/cluster/meta.ts";
+import { getOwner, ownerLabel } from "../../../model/cluster/nested-stacks.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-
-/**
- * The label that assigns a secret or config to a stack, for access control only. Unlike Docker's stack label, this
- * label does not cause `stack rm` or `stack deploy --prune` to remove the object. The label can therefore be used on
- * objects with `external: true`.
- */
-export const ownerLabel = "skein.stack";
-
-/** Returns the stack whose deployers may use a secret or config with these labels, or "" if there is no such stack. */
-export function getOwner(labels: Labels): string {
-  return labels[stackLabel] ?? labels[ownerLabel] ?? "";
-}
 
 /** Whether the name begins with the stack's name and a separator. */
 export function hasStackPrefix(name: string, stack: string): boolean {
@@ -63,7 +51,7 @@ export function listStacks(all: View): ReadonlySet<string> {
 
 /**
  * Whether `name` has this stack's prefix (see `hasStackPrefix`), and does not also have the prefix of a stack with a
- * longer name.
+ * longer name. Of `stacks`, only the stacks that are nested in `stack` matter.
  */
 export function isNamedAfter(stack: string, name: string, stacks: ReadonlySet<string>): boolean {
   if (stack === "" || !hasStackPrefix(name, stack)) return false;

@@ -6,6 +6,7 @@ import type { AuditBatch } from "../../../model/cluster/audit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { IdempotencyRecord } from "../../../model/cluster/idempotency.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
+import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { getAuthServiceState, groupByAuthService, type HiddenAuth } from "../../../model/http/auth-service.ts";
@@ -24,7 +25,7 @@ import { coversStack, toVisibleImage } from "./images.ts";
 import { redactAllButCertificate, toPublicCertificate, toPublicIngress } from "./redact-ingress.ts";
 import { redactRunErrors, redactScheduleErrors, redactTaskError } from "./redact-messages.ts";
 import { redactService, redactTask, withoutContent, withoutLogOptions, withoutUnlockKeys } from "./redact-values.ts";
-import { getOwner, isNamedAfter, listStacks } from "./stack-owner.ts";
+import { isNamedAfter, listStacks } from "./stack-owner.ts";
 
 /** Whether these permissions cover the stack in an object's labels. */
 export function belongsToOwnStack({ stacks }: Permissions, labels: Labels): boolean {
@@ -102,6 +103,9 @@ export class VisibleView implements View {
   serviceByName(name: string): Service | undefined {
     return this.#service(this.#all.serviceByName(name));
   }
+  servicesNamed: View["servicesNamed"] = (name) =>
+    [...this.#all.servicesNamed(name)].flatMap((row) => toArray(this.#service(row)));
+  nestedStacks: View["nestedStacks"] = () => listStacks(this);
   *services(): Generator<Service> {
     for (const row of this.#all.services()) yield* toArray(this.#service(row));
   }
@@ -242,7 +246,7 @@ export class VisibleView implements View {
   #volumes(rows: Iterable<Volume>): readonly Volume[] {
     const { stacks } = this.#permissions;
     if (stacks === undefined) return [...rows];
-    const allStacks = listStacks(this.#all);
+    const allStacks = new Set(stacks.flatMap((own) => [...this.#all.nestedStacks(own)]));
     return [...rows].filter(({ stack, name }) =>
       stack === undefined ? stacks.some((own) => isNamedAfter(own, name, allStacks)) : stacks.includes(stack),
     );

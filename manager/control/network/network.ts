@@ -2,6 +2,7 @@ import { invalid, notImplemented, precondition, SkeinError } from "../../../base
 import type { NetworkId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import { hasNoPortsToLose } from "../../../model/compat/standalone.ts";
 import { requestsEncryption } from "../../../model/network/encryption.ts";
 import { localDrivers } from "../../../model/network/local.ts";
@@ -15,7 +16,6 @@ import { mtuOption } from "../../../overlay-net/container-networking.ts";
 import { getBlocksInUse } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway } from "../../../overlay-net/ipam/subnet.ts";
 import { ingressVni, meshVni } from "../../../overlay-net/ipam/vni.ts";
-import { getOwner } from "../../authz/rbac/stack-owner.ts";
 import type { Draft } from "../../store/draft.ts";
 import { nameKey } from "../../store/index.ts";
 import { isReleasable, releaseContainer } from "../../store/stopped-containers.ts";

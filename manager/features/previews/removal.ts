@@ -1,10 +1,10 @@
 import { SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import { getImageOwner, getStackName } from "../../../model/image/lookup.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Preview } from "../../../model/stack/preview.ts";
-import { getOwner } from "../../authz/rbac/stack-owner.ts";
 import { done } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";

@@ -2,6 +2,7 @@ import { expect, type MockInstance, test, vi } from "vitest";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { networkSpec } from "../../plan/scenario/spec.ts";
 import { Table } from "../../store/table.ts";
+import { deployer, StackClient } from "./test/client.ts";
 import { StackCluster } from "./test/cluster.ts";
 
 function repeat(count: number, create: (index: number) => string): readonly string[] {
@@ -91,6 +92,7 @@ function toFile(count: number, line: string): Record<string, string> {
 }
 
 test.each([
+  "port=2000:80:host",
   "volume=data:/data",
   "volume=data:/data constraint=node.labels.zone==none",
   "volume=data:/var/lib/mysql",
@@ -153,4 +155,62 @@ test("finds the database and the standby copy among many other users of a volume
   const { Warnings } = await new StackCluster().admin.deploy(file, { DryRun: true });
   expect(Warnings.join("\n")).toMatch(/shop_s29 and service shop_db can both write/);
   expect(Warnings.join("\n")).toMatch(/shop_db cannot be refreshed while service shop_s29 can/);
+});
+
+test("reads a linear number of rows for a dry run of a caller that is limited to the stack", () =>
+  expectLinearGrowth(({ world }, count) =>
+    new StackClient(world, deployer).deploy(toFile(count, "volume=shop_v#-{{.Task.Slot}}:/data"), { DryRun: true }),
+  ));
+
+test("reads a linear number of rows for a dry run of services with a network and a port each", () =>
+  expectLinearGrowth(({ admin }, count) => {
+    const Networks = repeat(count, (index) => `shop_n${index}`).map((name) => ({
+      ...networkSpec(name, []),
+      Labels: { [stackLabel]: "shop" },
+    }));
+    return admin.deploy(toFile(count, "network=shop_n# port=0:80"), { Networks, DryRun: true });
+  }));
+
+const toRouteLine = (path: string): string => `skein.http.host=shop.test skein.http.port=80 skein.http.path=${path}`;
+const allow = "skein.http.allow=10.0.0.0/8";
+
+test("reads a linear number of rows to update services with a protected path on one host", async () => {
+  const count = async (services: number): Promise<number> => {
+    const { admin } = new StackCluster();
+    const line = `replicas=0 ${toRouteLine("/p#")} ${allow}`;
+    await admin.deploy(toFile(services, line));
+    return await countRowReads(() => admin.deploy(toFile(services, `${line} image=app:2`), { DryRun: true }));
+  };
+  expect((await count(200)) / (await count(50))).toBeLessThan(5);
+});
+
+test.each([
+  ["open", { open: toRouteLine("/Admin/api/hooks") }, { admin: `${toRouteLine("/admin")} ${allow}` }],
+  ["protected", { admin: `${toRouteLine("/admin")} ${allow}` }, { open: toRouteLine("/Admin/api/hooks") }],
+])(
+  "warns about an open path within a protected path on a crowded host if the %s route is new",
+  async (_, added, old) => {
+    const { admin } = new StackCluster();
+    const file = { ...toFile(30, `replicas=0 ${toRouteLine("/p#")}`), ...old };
+    await admin.deploy(file);
+    const { Warnings } = await admin.deploy({ ...file, ...added }, { DryRun: true });
+    expect(Warnings.join()).toContain("/Admin/api/hooks is not protected by allow");
+  },
+);
+
+test("parses a linear number of image names to update services with release commands of different images", async () => {
+  const count = (services: number): Promise<number> => {
+    const file = toFile(services, "replicas=0 network= skein.release.command=true");
+    const { admin } = new StackCluster();
+    return admin.deploy(file).then(async () => {
+      const split = vi.spyOn(String.prototype, "split");
+      try {
+        await admin.deploy(file, { DryRun: true });
+        return split.mock.calls.length;
+      } finally {
+        split.mockRestore();
+      }
+    });
+  };
+  expect((await count(200)) / (await count(50))).toBeLessThan(5);
 });

@@ -20,8 +20,8 @@ import {
   findReferencedSecretOrConfig,
   getRoutes,
   hasRoutes,
-  listHostSharers,
   listRouteConflicts,
+  listUrlSharers,
 } from "../../../store/routes.ts";
 import { isRevisionStep, type ServiceCheck } from "../../feature.ts";
 import { listOpenRouteWarnings } from "./open-routes.ts";
@@ -67,7 +67,7 @@ function listStaleProxyWarnings(draft: Draft, before: Service, after: ServiceSpe
 
 /** Returns the protected URLs that a less restricted route would serve if the service had this spec. */
 function listWeakenedBy(draft: Draft, service: Service, spec: ServiceSpec): ReturnType<typeof listWeakenedUrls> {
-  const others = listHostSharers(draft, service, spec).flatMap(listLabeledRoutes);
+  const others = listUrlSharers(draft, service, spec).flatMap(listLabeledRoutes);
   return listWeakenedUrls(listLabeledRoutes(service.spec.Labels), listLabeledRoutes(spec.Labels), others);
 }
 

@@ -10,7 +10,7 @@ import {
 import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { Draft } from "../../../store/draft.ts";
-import { listHostSharers } from "../../../store/routes.ts";
+import { listUrlSharers } from "../../../store/routes.ts";
 
 /**
  * Routes inherit nothing, so a route that only raises a limit for one path also opens that path of a protected site. An
@@ -21,7 +21,7 @@ export function listOpenRouteWarnings(
   spec: ServiceSpec,
   service: Service | undefined,
 ): readonly string[] {
-  const others = listHostSharers(draft, service, spec).flatMap(listLabeledRoutes);
+  const others = listUrlSharers(draft, service, spec).flatMap(listLabeledRoutes);
   const describe = (labels: Labels): readonly string[] =>
     describeOpenRoutes(draft, spec.Name, listLabeledRoutes(labels), others);
   const warnings = describe(spec.Labels);

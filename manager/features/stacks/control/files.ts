@@ -1,6 +1,7 @@
 import { invalid } from "../../../../base/error.ts";
 import { asId } from "../../../../base/id.ts";
 import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
+import { getOwner } from "../../../../model/cluster/nested-stacks.ts";
 import { listRouteReferences } from "../../../../model/http/claims.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { validateSecretOrConfigSpec } from "../../../../model/parse/secret-spec.ts";
@@ -11,7 +12,6 @@ import type { StackObjectChange } from "../../../../model/stack/api.ts";
 import { describeForeignFile, withFileVersions } from "../../../../model/stack/file-references.ts";
 import { fileKinds, getNextVersionName, groupVersions, toVersion } from "../../../../model/stack/file-versions.ts";
 import { AuthorizationError } from "../../../authz/rbac/errors.ts";
-import { getOwner } from "../../../authz/rbac/stack-owner.ts";
 import { isVisible } from "../../../authz/rbac/visible-view.ts";
 import { isSameContent, type SecretOrConfigKind } from "../../../control/secret-config.ts";
 import { isSameStackObject } from "../../../control/service/stack.ts";

@@ -28,12 +28,14 @@ export function releaseFreedPorts(outcome: Draft, step: DeployStep): void {
 
 function listKeptPorts(service: Service): readonly PortConfig[] {
   const requested = getRequestedService(service).spec.EndpointSpec?.Ports ?? [];
-  return service.endpoint.ports.filter((port) =>
-    requested.some(
-      ({ Protocol, PublishMode, PublishedPort, TargetPort }) =>
-        Protocol === port.Protocol &&
-        PublishMode === port.PublishMode &&
-        (PublishedPort ? PublishedPort === port.PublishedPort : TargetPort === port.TargetPort),
+  const keys = new Set(
+    requested.map(({ Protocol, PublishMode, PublishedPort, TargetPort }) =>
+      [Protocol, PublishMode, PublishedPort ? `published ${PublishedPort}` : `target ${TargetPort}`].join(),
+    ),
+  );
+  return service.endpoint.ports.filter(({ Protocol, PublishMode, PublishedPort, TargetPort }) =>
+    [`published ${PublishedPort}`, `target ${TargetPort}`].some((port) =>
+      keys.has([Protocol, PublishMode, port].join()),
     ),
   );
 }

@@ -1,0 +1,21 @@
+import type { HttpRoute } from "./route.ts";
+
+/* Index keys that find the routes above and below a path. The proxy ignores case, and matches whole segments. */
+
+/** Returns the keys under which the route is indexed. */
+export function listPathKeys({ path }: HttpRoute): readonly string[] {
+  const prefixes = listPrefixes(path);
+  return [`at ${prefixes.at(-1)}`, ...prefixes.slice(0, -1).map((prefix) => `below ${prefix}`)];
+}
+
+/** Returns the keys of all routes whose path contains this route's path, or is within that path. */
+export function listOverlapKeys({ path }: HttpRoute): readonly string[] {
+  const prefixes = listPrefixes(path);
+  return [...prefixes.map((prefix) => `at ${prefix}`), `below ${prefixes.at(-1)}`];
+}
+
+/** For "/a/b", returns "/", "/a/" and "/a/b/". */
+function listPrefixes(path: string): readonly string[] {
+  const full = path === "/" ? path : `${path.toLowerCase()}/`;
+  return [...full.matchAll(/\//g)].map(({ index }) => full.slice(0, index + 1));
+}
