@@ -221,8 +221,9 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     rmSync(file("photos_data"));
     const advice = `to get them back, run "skein service failover photos --copy ${id}"`;
     expect(await refresh()).toContain(advice);
-    await run("service update -d --no-resolve-image --mount-add src=photos_more,dst=/more photos");
     await world.node("w1").engine.createVolume("photos_more", {});
+    await until("the report of the volume", async () => (await world.copies("photos_more"))["w1"]);
+    await run("service update --no-resolve-image --mount-add src=photos_more,dst=/more photos");
     await until("the successor's refresh", async () => (await untilAttempted()).id !== id);
     expect(await refresh()).toContain(advice);
     // The successor has no copy of its own to protect, so only this check notices that the files are gone again.
