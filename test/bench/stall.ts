@@ -4,7 +4,8 @@ import { Leader, type Timer } from "./stall/leader.ts";
 import { type RequestKind, requestKinds } from "./stall/requests.ts";
 
 /*
- * Sends the largest request of each kind to a manager in this process, and prints the longest stall of its event loop.
+ * Sends the largest request of each kind to a manager in this process, and prints the longest stall of its event loop
+ * and the longest delay of a small concurrent write.
  * Usage: npm run bench:stall -- [WORD…] [clock=cpu]. Words select kinds by name. `clock=cpu` counts only the CPU time of
  * the main thread, for a host that has other work.
  */
@@ -20,8 +21,10 @@ if (kinds.length === 0) {
   console.error(`skein: no kind of request matches; available: ${requestKinds.map(({ name }) => name).join("; ")}`);
   process.exit(1);
 }
-console.log("| Request | Limit | Stall at a tenth | Stall at the limit | All requests at the limit |");
-console.log("| --- | --: | --: | --: | --: |");
+console.log(
+  "| Request | Limit | Stall at a tenth | Stall at the limit | Write delay at the limit | All requests at the limit |",
+);
+console.log("| --- | --: | --: | --: | --: | --: |");
 for (const kind of kinds) {
   const [tenth] = await measure(kind, Math.ceil(kind.limit / 10));
   console.log(
@@ -37,12 +40,12 @@ async function measure({ send }: RequestKind, count: number): Promise<readonly s
     await send(leader, count);
     await leader.waitUntilIdle();
     return [
-      `${leader.longest.ms.toFixed(0)} ms (${leader.longest.step})`,
+      ...[leader.longest, leader.longestWrite].map(({ ms, step }) => `${ms.toFixed(0)} ms (${step})`),
       `${((now() - startedAt) / 1_000).toFixed(1)} s`,
     ];
   } catch (error) {
     process.exitCode = 1;
-    return [`failed: ${getErrorMessage(error).trim()}`, ""];
+    return [`failed: ${getErrorMessage(error).trim()}`, "", ""];
   } finally {
     await leader.close();
   }

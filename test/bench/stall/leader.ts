@@ -13,15 +13,22 @@ export interface Stall {
 /** Returns milliseconds. */
 export type Timer = () => number;
 
-/** A manager in this process. It records the longest time between two iterations of the event loop. */
+/**
+ * A manager in this process. It records the longest time between two iterations of the event loop, and the longest
+ * time that a small write of another client takes.
+ */
 export class Leader {
   longest: Stall = { ms: 0, step: "" };
+  longestWrite: Stall = { ms: 0, step: "" };
   readonly #cluster = new TestCluster();
   readonly #now: Timer;
   #node: TestNode | undefined;
   #probe: NodeJS.Timeout | undefined;
   #step = "";
   #tickAt = 0;
+  #writer: Promise<void> | undefined;
+  #isWriting = true;
+  #writeCount = 0;
 
   constructor(now: Timer) {
     this.#now = now;
@@ -35,10 +42,29 @@ export class Leader {
       if (ms > this.longest.ms) this.longest = { ms, step: this.#step };
       this.#tickAt = this.#now();
     }, 1);
+    this.#writer = this.#writeRepeatedly();
+  }
+
+  /** A validation that is paused keeps the event loop responsive, but still holds the write queue. */
+  async #writeRepeatedly(): Promise<void> {
+    while (this.#isWriting) {
+      const [startedAt, step] = [this.#now(), this.#step];
+      const body = Buffer.from(JSON.stringify({ Name: `probe${this.#writeCount}`, Data: "eA==" }));
+      const suffix = await this.#request("write", "POST", "/configs/create", body).then(
+        () => "",
+        () => ", failed",
+      );
+      this.#writeCount += 1;
+      const ms = this.#now() - startedAt;
+      if (ms > this.longestWrite.ms) this.longestWrite = { ms, step: step + suffix };
+      await setTimeout(writeIntervalMs);
+    }
   }
 
   async close(): Promise<void> {
     clearInterval(this.#probe);
+    this.#isWriting = false;
+    await this.#writer;
     await this.#cluster.close();
   }
 
@@ -47,6 +73,10 @@ export class Leader {
     const bytes = Buffer.from(typeof body === "object" ? JSON.stringify(body) : (body ?? ""));
     // Building the request is the client's work.
     [this.#step, this.#tickAt] = [step, this.#now()];
+    return this.#request(step, method, path, bytes);
+  }
+
+  #request(step: string, method: string, path: string, bytes: Buffer): Promise<string> {
     const { promise, resolve, reject } = Promise.withResolvers<string>();
     const options = { socketPath: this.#node?.socket, method, path, headers: { "content-type": "application/json" } };
     const call = request(options, (response) => {
@@ -68,18 +98,19 @@ export class Leader {
     while ((await this.send(this.#step, "GET", path)).includes(text)) await setTimeout(500);
   }
 
-  /** Waits for the planner's and the controllers' work that follows a request, which ends when the Raft log stops growing. */
+  /** Waits for the planner's and the controllers' work that follows a request, which ends when only the small writes add Raft entries. */
   async waitUntilIdle(): Promise<void> {
     const access = await this.#node?.node.access(new AbortController().signal);
     const manager = assertPresent(access?.kind === "leader" ? access.manager : undefined, "the leader");
-    const readIndex = (): number => (manager.view() as State).index; // The leader's own view is the committed state.
+    const readIndex = (): number => (manager.view() as State).index - this.#writeCount; // The leader's own view is the committed state.
     for (let [index, idleChecks] = [readIndex(), 0]; idleChecks < 3; index = readIndex()) {
       const before = performance.eventLoopUtilization();
       await setTimeout(200);
-      const isIdle = readIndex() === index && performance.eventLoopUtilization(before).utilization < 0.9;
+      const isIdle = readIndex() <= index && performance.eventLoopUtilization(before).utilization < 0.9;
       idleChecks = isIdle ? idleChecks + 1 : 0;
     }
   }
 }
 
+const writeIntervalMs = 20;
 const responseLengthMax = 4 * 1024 * 1024;

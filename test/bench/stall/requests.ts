@@ -12,6 +12,8 @@ export interface RequestKind {
 interface ServiceOptions {
   readonly labels?: Readonly<Record<string, string>>;
   readonly container?: object;
+  /** No node can run these replicas. */
+  readonly pendingReplicas?: number;
   readonly dependsOn?: readonly string[];
 }
 
@@ -22,13 +24,16 @@ function repeat<Item>(count: number, create: (index: number) => Item): readonly 
   return Array.from({ length: count }, (_, index) => create(index));
 }
 
-/** The services have no replicas, so that the leader's work is not mixed with that of its worker. */
-function toSpec(index: number, version: number, { labels, container }: ServiceOptions): object {
+/** The services have no running replicas, so that the leader's work is not mixed with that of its worker. */
+function toSpec(index: number, version: number, { labels, container, pendingReplicas = 0 }: ServiceOptions): object {
   return {
     Name: `shop_s${index}`,
     Labels: { ...Labels, ...labels },
-    TaskTemplate: { ContainerSpec: { Image: `busybox:${version}`, ...container } },
-    Mode: { Replicated: { Replicas: 0 } },
+    TaskTemplate: {
+      ContainerSpec: { Image: `busybox:${version}`, ...container },
+      ...(pendingReplicas > 0 && { Placement: { Constraints: ["node.role==worker"] } }),
+    },
+    Mode: { Replicated: { Replicas: pendingReplicas } },
   };
 }
 
@@ -85,6 +90,17 @@ function dryRun(name: string, limit: number, getOptions: (index: number) => Serv
   return { name: `Dry run: ${name}`, limit, send };
 }
 
+function networks(name: string, settings: object): RequestKind {
+  const send = async (leader: Leader, count: number): Promise<void> => {
+    await leader.send("dry run", "POST", `${stackPath}/deploy`, {
+      Services: toServices(1, 1, () => ({})),
+      Networks: repeat(count, (index) => ({ Name: `shop_n${index}`, Labels, Driver: "overlay", ...settings })),
+      DryRun: true,
+    });
+  };
+  return { name: `Dry run: ${name}`, limit: limits.collectionSizeMax, send };
+}
+
 function releaseUpdate(limit: number): RequestKind {
   const send = async (leader: Leader, count: number): Promise<void> => {
     await leader.send("deploy", "POST", `${stackPath}/deploy`, { Services: toServices(count, 1, () => ({})) });
@@ -131,6 +147,8 @@ function files(field: "Configs" | "Secrets", limit: number, bytes: number): Requ
 
 const hosts = repeat(100, (index) => `shop${index}.example.test`);
 const toMount = (index: number): object => ({ Type: "volume", Source: `v${index}`, Target: `/v${index}` });
+const writer: ServiceOptions = { container: { Mounts: [toMount(0)] }, pendingReplicas: 1 };
+const standbyWriter: ServiceOptions = { ...writer, labels: { "skein.standby": "30s" } };
 const toChain = (index: number): ServiceOptions => ({ dependsOn: index === 0 ? [] : [`shop_s${index - 1}`] });
 
 export const requestKinds: readonly RequestKind[] = [
@@ -140,12 +158,18 @@ export const requestKinds: readonly RequestKind[] = [
     labels: { "skein.release.command": "true" },
   })),
   dryRun("services with 32 protected paths on 100 hosts", 200, (index) => toRoutes(index, 32, hosts)),
+  dryRun("services that write to one volume", limits.collectionSizeMax, () => writer),
+  dryRun("services with standby copies of one volume", limits.collectionSizeMax, () => standbyWriter),
+  dryRun("services with a protected path on one host", 3_000, (index) => toRoutes(index, 1, hosts.slice(0, 1))),
+  networks("networks", {}),
+  networks("encrypted networks with IPv6", { EnableIPv6: true, Options: { encrypted: "" } }),
   releaseUpdate(300),
   stack("Stack: services with 32 protected paths on 100 hosts", 30, (index) => toRoutes(index, 32, hosts)),
   stack("Stack: services", 1_000, () => ({})),
   stack("Stack: services with a host each", 1_000, (index) => toRoutes(0, 1, [`shop${index}.example.test`])),
   stack("Stack: services with a protected path on one host", 1_000, (index) => toRoutes(index, 1, hosts.slice(0, 1))),
   stack("Stack: services that share a volume", 1_000, () => ({ container: { Mounts: [toMount(0)] } })),
+  stack("Stack: services with standby copies of one volume", 1_000, () => standbyWriter),
   stack("Stack: services with 1 MB of variables", 16, () => ({
     container: { Env: repeat(10_000, (index) => `V${index}=${"x".repeat(90)}`) },
   })),
