@@ -169,7 +169,7 @@ export const requestKinds: readonly RequestKind[] = [
   stack("Stack: services with a host each", 1_000, (index) => toRoutes(0, 1, [`shop${index}.example.test`])),
   stack("Stack: services with a protected path on one host", 1_000, (index) => toRoutes(index, 1, hosts.slice(0, 1))),
   stack("Stack: services that share a volume", 1_000, () => ({ container: { Mounts: [toMount(0)] } })),
-  stack("Stack: services with standby copies of one volume", 1_000, () => standbyWriter),
+  stack("Stack: services with standby copies of one volume", 1_000, () => ({ ...standbyWriter, pendingReplicas: 0 })),
   stack("Stack: services with 1 MB of variables", 16, () => ({
     container: { Env: repeat(10_000, (index) => `V${index}=${"x".repeat(90)}`) },
   })),
