@@ -19,12 +19,12 @@ interpolation:
         command: [$A, $B, $C, $D, $E, $F, $G, $SET, "${EMPTY:-a}", "${EMPTY-a}", "${NO:-${A}}", "${A:+b}", $$A, $COMPOSE_PROJECT_NAME]
 
 an unknown escape sequence in .env:
-  deliberate: "In `.env`, Skein removes the backslash"
+  deliberate: "Backslashes in `.env`"
   .env: A="\q"
   compose.yml: "services: { web: { image: a, command: [$A] } }"
 
 a quoted backslash in a command:
-  deliberate: In `command`, Skein keeps that backslash
+  deliberate: Backslashes in `command`
   compose.yml: |
     services: { web: { image: a, command: 'echo "\q"' } }
 
