@@ -19,7 +19,7 @@ import { type FileSystem, VolumeDisk } from "./volume-disk.ts";
  */
 
 const fileSystems = (process.env["FILE_SYSTEMS"] ?? "xfs,ext4").split(",") as readonly FileSystem[];
-const allSizes = ["300k", "0.5GB", "1GB", "5GB", "100k", "failover"];
+const allSizes = ["300k", "0.5GB", "1GB", "5GB", "fragments", "100k", "failover"];
 const sizes = process.env["SIZES"]?.split(",") ?? allSizes;
 if (!sizes.every((size) => allSizes.includes(size))) throw new Error(`SIZES: select from ${allSizes.join(",")}`);
 const pgbenchScales = { "1GB": 67, "0.5GB": 33, "5GB": 333 };
@@ -168,6 +168,18 @@ async function createFiles(name: string, directories: number): Promise<void> {
   await engine("w1", "exec", container, "sh", "-c", "until [ -e /tmp/ready ]; do sleep 0.2; done; sleep 2");
 }
 
+async function createBusyDatabase(name: string, scale: number): Promise<void> {
+  // These settings keep the initial rows out of the write-ahead log. Later updates are logged as usual.
+  await create(name, ...postgresCommand, "-c", "wal_level=minimal", "-c", "max_wal_senders=0");
+  await query("w1", name, "select 1");
+  const fill = `(pgbench -i -q -I dtgp -s ${scale}; psql -c checkpoint; touch /tmp/ready) >/dev/null 2>&1 &`;
+  await execInService("w1", name, "sh", "-c", fill);
+  const isFilled = async () => (await execInService("w1", name, "ls", "/tmp")).includes("ready");
+  await until({ what: "the tables", timeoutMs: 1_800_000, everyMs: 1_000 }, isFilled);
+  expect(await query("w1", name, "select count(*) from pgbench_branches")).toBe(`${scale}`);
+  await execInService("w1", name, "sh", "-c", loadScript);
+}
+
 async function readReceivedBytes(host: string): Promise<number> {
   const { stdout } = await lab.exec(host, ["ip", "-json", "-stats", "link", "show", "eth0"]);
   return JSON.parse(stdout)[0].stats64.rx.bytes;
@@ -278,15 +290,7 @@ for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => siz
     const [name, subject] = [`pg-${scale}`, `ext4, ${size} database`];
     await installDisks("ext4", "16G", name);
     onTestFinished(() => remove(name));
-    // These settings keep the initial rows out of the write-ahead log. Later updates are logged as usual.
-    await create(name, ...postgresCommand, "-c", "wal_level=minimal", "-c", "max_wal_senders=0");
-    await query("w1", name, "select 1");
-    const fill = `(pgbench -i -q -I dtgp -s ${scale}; psql -c checkpoint; touch /tmp/ready) >/dev/null 2>&1 &`;
-    await execInService("w1", name, "sh", "-c", fill);
-    const isFilled = async () => (await execInService("w1", name, "ls", "/tmp")).includes("ready");
-    await until({ what: "the tables", timeoutMs: 1_800_000, everyMs: 1_000 }, isFilled);
-    expect(await query("w1", name, "select count(*) from pgbench_branches")).toBe(`${scale}`);
-    await execInService("w1", name, "sh", "-c", loadScript);
+    await createBusyDatabase(name, scale);
     // The refreshes of the largest database may need more than the default `max-pause`. If not, they follow each other too
     // closely for a comparison of the generations.
     const isLargest = size === "5GB";
@@ -303,6 +307,23 @@ for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => siz
     report(`${subject}: ${changedMb.toFixed(1)} MB of changed blocks per refresh`);
     expect(changedMb).toBeGreaterThan(1);
     for (const mb of writtenMb) expect.soft(mb, "written MB").toBeLessThanOrEqual(3 * changedMb + 20);
+  });
+
+if (sizes.includes("fragments"))
+  test("measures the pauses of a 1 GB database while it fragments on XFS", { timeout: 3_600_000 }, async () => {
+    const name = "pg-fragments";
+    await installDisks("xfs", "8G");
+    await createBusyDatabase(name, pgbenchScales["1GB"]);
+    report(`xfs, fragmenting database: ${await measureFirstRefresh(name)}`);
+    const pausesMs = [];
+    for (let count = 0; count < 14; count += 1) pausesMs.push((await untilNextRefresh(name)).PausedMs);
+    report(`xfs, fragmenting database: pauses of ${pausesMs.join(", ")} ms`);
+    await disks[0]?.cutPower();
+    await untilStandby(name, ({ IsSourceLost }) => IsSourceLost);
+    await measureSwitch(name, "w2", "service failover --yes --quiet");
+    const isConsistent = "select sum(abalance) = (select sum(delta) from pgbench_history) from pgbench_accounts";
+    expect(await query("w2", name, isConsistent)).toBe("t");
+    await docker("m1", "service", "rm", name);
   });
 
 if (sizes.includes("100k") || sizes.includes("failover"))

@@ -8,6 +8,7 @@ import { PathList } from "../../io/volumes/path-list.ts";
 import { spawnInVolume } from "../../io/volumes/process.ts";
 import { invalidateFiles } from "../../io/volumes/transfer/invalidate.ts";
 import { mirrorEntries } from "../../io/volumes/transfer/rsync.ts";
+import type { CopyMethod } from "./copy-method.ts";
 import { patchFiles, type SnapshotPaths } from "./patch-files.ts";
 
 /** Rewriting a smaller file costs about as much as comparing it. */
@@ -23,6 +24,8 @@ export class ChangedEntries {
   readonly largeFiles = new PathList();
   /** The directories of the files. Replacing a file changes the modification time of its directory. */
   readonly parents = new PathList();
+  /** The total size of `largeFiles`. */
+  largeBytes = 0;
   #lastParent = "";
 
   get hasFiles(): boolean {
@@ -37,6 +40,7 @@ export class ChangedEntries {
     }
     const isLarge = bytes >= minPatchBytes && diskBytes >= bytes * minPatchDensity;
     (isLarge ? this.largeFiles : this.smallFiles).add(path);
+    if (isLarge) this.largeBytes += bytes;
     const parent = path.includes("/") ? `./${dirname(path)}` : "./";
     if (parent !== this.#lastParent) this.parents.add(parent);
     this.#lastParent = parent;
@@ -46,6 +50,7 @@ export class ChangedEntries {
     const all = new ChangedEntries();
     for (const part of parts)
       for (const list of ["structure", "smallFiles", "largeFiles", "parents"] as const) all[list].addAll(part[list]);
+    all.largeBytes = parts.reduce((sum, { largeBytes }) => sum + largeBytes, 0);
     return all;
   }
 }
@@ -54,17 +59,19 @@ export class ChangedEntries {
 export async function copyEntries(
   paths: SnapshotPaths,
   { structure, smallFiles, largeFiles, parents }: ChangedEntries,
-  { canClone, signal }: { readonly canClone: boolean; readonly signal: AbortSignal },
+  { method, signal }: { readonly method: CopyMethod; readonly signal: AbortSignal },
 ): Promise<boolean> {
   const mirror = async (list: PathList, scope: Parameters<typeof mirrorEntries>[3]["scope"]): Promise<boolean> =>
     list.isEmpty || (await mirrorEntries(paths.volume, paths.snapshot, list.encode(), { scope, signal }));
   const hasStructure = await mirror(structure, "structure");
-  const { patched, skipped } = canClone
-    ? { patched: new PathList(), skipped: largeFiles }
-    : await patchFiles(paths, largeFiles, signal);
+  const { patched, skipped } =
+    method === "clone" ? { patched: new PathList(), skipped: largeFiles } : await patchFiles(paths, largeFiles, signal);
   const [wholeFiles, attributes] = [new PathList(), new PathList()];
-  for (const list of [smallFiles, skipped]) wholeFiles.addAll(list);
-  const hasFiles = await copyFiles(paths, wholeFiles, signal);
+  for (const list of method === "clone" ? [smallFiles, skipped] : [smallFiles]) wholeFiles.addAll(list);
+  const hasWholeFiles = await copyFiles(paths, wholeFiles, "auto", signal);
+  // A copy that will be patched must not share blocks with its file, which would keep fragmenting that file.
+  const hasFirstCopies = method === "clone" || (await copyFiles(paths, skipped, "never", signal));
+  const hasFiles = hasWholeFiles && hasFirstCopies;
   for (const path of patched) attributes.add(`./${path}`);
   const hasAttributes = await mirror(attributes, "fileAttributes");
   return (await mirror(parents, "directoryAttributes")) && hasStructure && hasFiles && hasAttributes;
@@ -74,9 +81,14 @@ export async function copyEntries(
  * Copies files with cp, because rsync cannot clone. Returns false if any file failed, for example because it was
  * removed or has replaced a directory. The next rsync run then copies all of these files.
  */
-async function copyFiles({ volume, snapshot }: SnapshotPaths, files: PathList, signal: AbortSignal): Promise<boolean> {
+async function copyFiles(
+  { volume, snapshot }: SnapshotPaths,
+  files: PathList,
+  reflink: "auto" | "never",
+  signal: AbortSignal,
+): Promise<boolean> {
   if (files.isEmpty) return true;
-  const copy = ["cp", "--archive", "--parents", "--reflink=auto", "--remove-destination", "-t", snapshot, "--"];
+  const copy = ["cp", "--archive", "--parents", `--reflink=${reflink}`, "--remove-destination", "-t", snapshot, "--"];
   const isCopied = await runOnFiles(snapshot, enterVolume(volume, "ro", ["xargs", "--null", ...copy]), files, signal);
   if (!isCopied) await invalidateFiles(snapshot, Readable.from(files));
   return isCopied;

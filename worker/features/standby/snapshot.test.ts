@@ -35,7 +35,7 @@ function describeTree(cwd: string): string {
 describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
   afterEach(() => void vi.restoreAllMocks());
 
-  function createVolume({ canClone = false } = {}) {
+  function createVolume({ canClone = false, clock = realClock } = {}) {
     const root = fs.mkdtempSync(`${tmpdir()}/skein-snapshot-`);
     onTestFinished(() => fs.rmSync(root, { recursive: true }));
     const paths = { volume: `${root}/volume` as VolumeDirectory, snapshot: `${root}/snapshot` as VolumeDirectory };
@@ -43,7 +43,7 @@ describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
     // Makes all entries count as settled.
     vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 60_000);
     // Without reflinks, cp copies the files instead.
-    const snapshot = new VolumeSnapshot(realClock, async () => canClone);
+    const snapshot = new VolumeSnapshot(clock, async () => canClone);
     return {
       paths,
       snapshot,
@@ -120,6 +120,24 @@ describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
       await volume.expectExactCapture();
     },
   );
+
+  test("patches the busy files while cloning them is slower, and stays exact when it changes the method", async () => {
+    let [now, stepMs] = [0, 0];
+    const volume = createVolume({ canClone: true, clock: { ...realClock, monotonic: () => (now += stepMs) } });
+    volume.change(setUp);
+    /** Returns the method, which shows in whether the copy of the busy file is released. */
+    async function refresh(ms: number): Promise<string> {
+      stepMs = ms;
+      await volume.stage();
+      volume.change("echo busy >>large");
+      await volume.expectExactCapture();
+      await volume.snapshot.releaseBusyFiles(volume.paths.snapshot, signal);
+      return fs.existsSync(`${volume.paths.snapshot}/large`) ? "patch" : "clone";
+    }
+    const methods = [];
+    for (const ms of [100, 2_000, 2_000, 300, 300, 3_000, 3_000]) methods.push(await refresh(ms));
+    expect(methods).toEqual(["clone", "clone", "clone", "patch", "patch", "patch", "clone"]);
+  });
 
   test("does not compare the whole volume during the pause", async () => {
     const volume = createVolume();

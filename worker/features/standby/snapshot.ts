@@ -7,6 +7,7 @@ import { type ChangeOptions, compareVersions, settleVolume } from "../../io/volu
 import { mirrorLocally } from "../../io/volumes/transfer/rsync.ts";
 import { VersionSet } from "../../io/volumes/version-set.ts";
 import { ChangedEntries, copyEntries, runOnFiles, tryClone } from "./copy-entries.ts";
+import { type CopyMethod, CopyMethodChooser } from "./copy-method.ts";
 import type { SnapshotPaths } from "./patch-files.ts";
 
 export interface Scan extends Awaited<ReturnType<typeof compareVersions>> {
@@ -31,9 +32,9 @@ export interface SnapshotState {
 const listingsPerComparison = 3;
 
 /**
- * Maintains the local copy of one volume. Large files are cloned if the file system supports reflinks. Otherwise, only
- * their changed blocks are written. Files that have stopped changing are copied while the task runs, so that the pause
- * covers only the busy files.
+ * Maintains the local copy of one volume. Large files are cloned if the file system supports reflinks and cloning is
+ * fast. Otherwise, only their changed blocks are written. Files that have stopped changing are copied while the task
+ * runs, so that the pause covers only the busy files.
  *
  * Only the memory of skeind says what the snapshot has. After a crash, every file is therefore compared or copied again.
  */
@@ -45,6 +46,7 @@ export class VolumeSnapshot {
   /** Set after a failure that may have left any part of the snapshot outdated. */
   #needsFullComparison = false;
   #canClone = false;
+  readonly #chooser = new CopyMethodChooser();
   /** The files that the last capture has cloned. The next refresh clones them again, even if they do not change. */
   #busyClones = new PathList();
 
@@ -84,19 +86,24 @@ export class VolumeSnapshot {
     this.#copiedVersions = scan.unchangedVersions;
     const all = ChangedEntries.join(settled, busy);
     this.#canClone ||= await this.#probe(paths, all.largeFiles, signal);
-    const options = { canClone: this.#canClone, signal };
+    const options = { method: this.#getMethod(), signal };
     // A clone blocks the writes to its file, so a rehearsal with clones would be a pause itself.
-    const entries = isRehearsal && !this.#canClone ? all : settled;
+    const entries = isRehearsal && options.method === "patch" ? all : settled;
     const startedAt = this.#clock.monotonic();
     const isCopied = await copyEntries(paths, entries, options);
     const copyMs = this.#clock.monotonic() - startedAt;
+    if (this.#canClone && entries === all) this.#chooser.record(copyMs, all.largeBytes);
     // A busy file may fail, because the capture copies it anyway.
     if (!isCopied && (entries === settled || !(await copyEntries(paths, settled, options)))) {
       this.#needsFullComparison = true;
       await this.#mirrorLive(paths, scan, signal);
     }
     this.#copiedVersions = scan.versions;
-    return copyMs + listingMs * (this.#needsFullComparison || hasHardLinks ? 1 + listingsPerComparison : 1);
+    // After a change of the method, the rehearsal says nothing about the capture.
+    return (
+      (options.method === this.#getMethod() ? copyMs : 0) +
+      listingMs * (this.#needsFullComparison || hasHardLinks ? 1 + listingsPerComparison : 1)
+    );
   }
 
   /** Makes the snapshot an exact copy. Nothing may write to the volume during this call. */
@@ -104,8 +111,13 @@ export class VolumeSnapshot {
     // No entry counts as settled, because collecting the versions would lengthen the pause.
     const scan = await this.#compare(paths.volume, { isLive: false, settledBefore: Number.NEGATIVE_INFINITY, signal });
     const { busy, hasHoles, listing } = scan;
-    if (!(await this.#copyForCapture(paths, scan, signal)))
-      await mirrorLocally(paths.volume, paths.snapshot, { isFinal: true, hasHoles, signal });
+    const startedAt = this.#clock.monotonic();
+    const isCopied = await this.#copyForCapture(paths, scan, signal).finally(() => {
+      // A pause that has reached its limit counts too.
+      if (this.#getMethod() === "clone" && busy.largeBytes > 0)
+        this.#chooser.record(this.#clock.monotonic() - startedAt, busy.largeBytes);
+    });
+    if (!isCopied) await mirrorLocally(paths.volume, paths.snapshot, { isFinal: true, hasHoles, signal });
     this.#needsFullComparison = false;
     return { ...listing, isSettled: !busy.hasFiles };
   }
@@ -150,9 +162,13 @@ export class VolumeSnapshot {
     // Only rsync's comparison of the whole volume recreates all hard links.
     const wasIncomplete = this.#needsFullComparison || hasHardLinks;
     this.#needsFullComparison = true;
-    this.#busyClones = this.#canClone && !hasHardLinks ? busy.largeFiles : new PathList();
-    const options = { canClone: this.#canClone, signal };
+    const options = { method: this.#getMethod(), signal };
+    this.#busyClones = options.method === "clone" && !hasHardLinks ? busy.largeFiles : new PathList();
     return (await copyEntries(paths, ChangedEntries.join(settled, busy), options)) && !wasIncomplete;
+  }
+
+  #getMethod(): CopyMethod {
+    return this.#canClone ? this.#chooser.method : "patch";
   }
 
   /** Returns the error if a file could not be read. */
