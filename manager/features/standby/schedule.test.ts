@@ -29,10 +29,7 @@ function report(result: object, labels: Readonly<Record<string, string>> = {}, a
 }
 
 test.each([
-  [
-    { pauseDebtMs: 7_500 },
-    /lose up to 4 minutes of writes.*every 3m45s instead of every 1m, because pauses.*time: run the/,
-  ],
+  [{ pauseDebtMs: 7_500 }, /lose up to 4 minutes of writes.*every 3m45s instead of every 1m, because pauses/],
   [{ durationsMs: [1_000, 150_000, 160_000] }, /lose up to 5 minutes of writes.*every 2m30s .*takes that long/],
 ])("says everywhere how much a failover loses after %j", (result, pattern) => {
   const text = expect.stringMatching(pattern);

@@ -51,7 +51,7 @@ export function describeOverrun({ maxPauseMs, neededMs }: PauseOverrun): string 
     neededMs > maxPauseMs
       ? `a refresh would pause the task for about ${formatWaitTime(neededMs)}, which exceeds ${limit}, so the task was not paused`
       : `a refresh could not copy the busy files within ${limit}, so further pauses are postponed`;
-  return `${cause}: raise that limit, back up dumps with skein.backup.command instead, or run the database as members that replicate; for files that need no common moment, set skein.standby.mode=live`;
+  return `${cause}: raise that limit, back up dumps with skein.backup.command instead, run the database as members that replicate, or move Docker's volumes to XFS or btrfs if they are on ext4; for files that need no common moment, set skein.standby.mode=live`;
 }
 
 /** Returns the last refresh's error, without a limit and choices that no longer apply. */
@@ -122,7 +122,7 @@ export function findSlowdown(policy: StandbyPolicy, standby: Standby, now: Insta
   const loss = `a failover can lose up to ${formatMinutes(maxLossMs)} of writes`;
   const cause =
     pauseDelayMs >= durationMs
-      ? "because pauses may take only 2% of the time: run the database as members that replicate, or raise skein.standby"
+      ? "because pauses may take only 2% of the time: raise skein.standby, run the database as members that replicate, or move Docker's volumes to XFS or btrfs if they are on ext4"
       : "because each refresh takes that long: use faster disks or a faster network, or raise skein.standby";
   const intervals = `every ${formatWaitTime(intervalMs)} instead of every ${formatWaitTime(policy.intervalMs)}`;
   return { maxLossMs, description: `${loss}; refreshes are less frequent than requested, ${intervals}, ${cause}` };

@@ -62,7 +62,7 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
   test("does not pause the task if the pause would be too long, and raises an alert at once", async () => {
     estimate(90_000);
     expect(await refresh()).toBe(0);
-    const text = /about 1m30s, which exceeds .* not paused: raise that limit, back up dumps.*members/;
+    const text = /about 1m30s, which exceeds .* not paused: raise that limit, back up dumps.*members.*XFS or btrfs if/;
     expect(listAlerts()).toEqual([expect.stringMatching(text)]);
     expect((await cli("service", "explain", "db")).stdout).toMatch(/about 1m30s/);
     expect((await cli("service", "update", "-d", "--label-add", "a=b", "db")).stderr).toMatch(text);

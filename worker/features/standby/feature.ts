@@ -21,7 +21,7 @@ export function createStandbyFeature(host: FeatureHost): WorkerFeature {
   const file = new LeaseFile(join(host.daemonStateDir, "standby-pauses.json"));
   const leases = new PauseLeases(host.engine, file, {
     purpose: "refresh",
-    limitHint: "raise skein.standby.max-pause",
+    limitHint: "raise skein.standby.max-pause, or move Docker's volumes to XFS or btrfs if they are on ext4",
     queue: host.pauseQueue,
   });
   const handler = new StandbyHandler(host, leases);
