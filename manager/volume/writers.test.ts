@@ -1,7 +1,11 @@
+import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { complete } from "../../base/pausable.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
+import { createDraft, type Draft } from "../store/draft.ts";
 import { getWriterWarnings, rejectRenamedWriters, rejectSecondDatabaseServer } from "./writers.ts";
 
 const stack = "label=com.docker.stack.namespace=shop";
@@ -107,4 +111,117 @@ test("warns when the old service of a renamed database is started again", () => 
   scenario.run(`create new ${stack} ${postgres}`);
   const [result] = scenario.world.turn([{ kind: "stopService", id, stopped: false }]).results;
   expect(result.warnings).toEqual([expect.stringContaining("can both write")]);
+});
+
+function withSubpath(spec: ServiceSpec, Subpath: string): ServiceSpec {
+  Object.assign(spec.TaskTemplate.ContainerSpec.Mounts[0], { VolumeOptions: { Subpath } });
+  return spec;
+}
+
+const emptyState = start("replicas=0").world.state;
+
+function storeServices(specs: readonly ServiceSpec[]): readonly [Draft, readonly Service[]] {
+  const draft = createDraft(emptyState);
+  const rows = specs.map((spec) => ({ ...emptyState.serviceByName("db"), id: spec.Name, spec }) as Service);
+  for (const row of rows) draft.put("service", row);
+  return [draft, rows];
+}
+
+test.each([
+  ["the same stack", "PGDATA", stack],
+  ["the same stack", "subpath", stack],
+  ["another stack", "PGDATA", `${stack}2`],
+  ["another stack", "subpath", `${stack}2`],
+])("compares a linear number of databases with those of %s if each has its own %s", (_, difference, oldStack) => {
+  const count = (services: number): number => {
+    const [old, added] = [
+      ["old", oldStack],
+      ["new", stack],
+    ].map(([prefix, label]) =>
+      Array.from({ length: services }, (_, index) => {
+        const [name, options] = [`${prefix}${index}`, [label, ...postgres.split(" ")]];
+        return difference === "subpath"
+          ? withSubpath(serviceSpec(name, options), `dbs/${name}`)
+          : serviceSpec(name, [...options, `env=PGDATA=/var/lib/postgresql/data/${name}`]);
+      }),
+    );
+    const [view, rows] = storeServices(old);
+    // Each comparison looks up the name of the new service.
+    const lookup = vi.spyOn(view, "serviceByName");
+    complete(rejectRenamedWriters(view, added, oldStack === stack ? rows : []));
+    return lookup.mock.calls.length;
+  };
+  expect(count(40) / count(10)).toBeLessThan(5);
+});
+
+test("rejects the same renamed writers as a comparison of all pairs", () => {
+  const mount = fc.record({
+    Source: fc.constantFrom("a", "b"),
+    Target: fc.constantFrom("/var/lib/mysql", "/files"),
+    Subpath: fc.constantFrom("", "x", "x/", "x/y", "xy", "x/x/x/x/x/x/x/x/1", "x/x/x/x/x/x/x/x/2"),
+  });
+  const writer = fc.record({
+    image: fc.constantFrom("mysql", "mariadb"),
+    Args: fc.constantFrom([], ["run"]),
+    Env: fc.constantFrom([], [], ["PGDATA=/files"]),
+    mounts: fc.uniqueArray(mount, { minLength: 1, maxLength: 2, selector: ({ Target }) => Target }),
+    isForeign: fc.boolean(),
+  });
+  const writers = fc.array(writer, { minLength: 1, maxLength: 4 });
+  fc.assert(
+    fc.property(writers, writers, (oldWriters, newWriters) => {
+      const [old, added] = [oldWriters, newWriters].map((list, side) =>
+        list.map(({ image, Args, Env, mounts, isForeign }, index) => {
+          const spec = serviceSpec(`s${side}${index}`, [
+            side === 0 && isForeign ? `${stack}2` : stack,
+            `image=${image}`,
+          ]);
+          const Mounts = mounts.map(({ Subpath, ...rest }) => ({
+            Type: "volume",
+            ...rest,
+            VolumeOptions: { Subpath },
+          }));
+          Object.assign(spec.TaskTemplate.ContainerSpec, { Args, Env, Mounts });
+          return spec;
+        }),
+      );
+      const isDatabase = ({ Env }, { Target }): boolean => Target === "/var/lib/mysql" || Env.length > 0;
+      const isSameServer = (left, right): boolean => left.image === right.image && `${left.Args}` === `${right.Args}`;
+      const toPath = ({ Source, Subpath }): string => `${Source}/${Subpath}/`.replace("//", "/");
+      const findMount = (next, before) =>
+        next.mounts.find(
+          (own) =>
+            `${next.Env}` === `${before.Env}` &&
+            before.mounts.some(({ Source, Target }) => Source === own.Source && Target === own.Target) &&
+            (isDatabase(before, own)
+              ? next.image === before.image || `${next.Args}` === `${before.Args}`
+              : isSameServer(next, before)) &&
+            before.mounts.map(toPath).some((path) => path.startsWith(toPath(own)) || toPath(own).startsWith(path)),
+        );
+      const errors: string[] = [];
+      for (const [index, next] of newWriters.entries())
+        for (const { Source } of next.mounts.filter((each) => isDatabase(next, each)))
+          for (const before of oldWriters.filter((each) => each.isForeign && isSameServer(next, each)))
+            if (
+              before.mounts.some((each) => each.Source === Source && isDatabase(before, each)) &&
+              findMount(next, before)
+            )
+              errors.push(`s1${index} would start a second server on the files in volume ${Source},`);
+      for (const [oldIndex, before] of oldWriters.entries())
+        for (const { Source } of before.isForeign ? [] : before.mounts)
+          for (const [index, next] of newWriters.entries()) {
+            const found = next.mounts.some((each) => each.Source === Source) && findMount(next, before);
+            if (found)
+              errors.push(
+                `s1${index} would start a second server on the files of service s0${oldIndex} in volume ${found.Source},`,
+              );
+          }
+      const [view, rows] = storeServices(old);
+      const leftovers = rows.filter((_, index) => !oldWriters[index].isForeign);
+      const check = (): void => complete(rejectRenamedWriters(view, added, leftovers));
+      if (errors.length === 0) check();
+      else expect(check).toThrow(errors[0]);
+    }),
+    { numRuns: 1_000 },
+  );
 });

@@ -15,6 +15,7 @@ import { getImageName, getPostgresDirectory, isDatabaseDirectory } from "../../m
 import { formatVolumeName } from "../../model/volume/display-name.ts";
 import { sampleVolumeUsers, type VolumeRole } from "../../model/volume/roles.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
+import { getMountPath, WriterIndex } from "./writer-index.ts";
 
 /*
  * Detects changes that give a volume a second writer. Sharing a volume is often intended, so only a rename is rejected:
@@ -27,26 +28,67 @@ export function* rejectRenamedWriters(
   specs: readonly ServiceSpec[],
   leftovers: readonly Service[],
 ): Pausable<void> {
-  for (const spec of specs) {
-    rejectServerOfOtherStack(view, spec);
+  const added = specs.filter((spec) => !view.serviceByName(spec.Name));
+  yield* rejectServersOfOtherStacks(view, added);
+  if (leftovers.length === 0) return;
+  const index = new WriterIndex<ServiceSpec>();
+  for (const spec of added) {
+    index.add(spec, Object.values(getKinds(spec)), listWrittenMounts(spec));
     yield;
   }
-  const newMounts = specs
-    .filter((spec) => !view.serviceByName(spec.Name))
-    .flatMap((spec) => listWrittenMounts(spec).map((mount) => ({ spec, mount })));
-  const bySource = Map.groupBy(newMounts, ({ mount }) => mount.Source);
-  const listNewWriters = (old: Service): ReadonlySet<ServiceSpec> =>
-    new Set(
-      listWrittenMounts(getServingService(old).spec)
-        .flatMap(({ Source }) => bySource.get(Source) ?? [])
-        .map(({ spec }) => spec),
-    );
-  for (const old of leftovers)
-    for (const spec of listNewWriters(old)) {
-      const mount = findRenamedMount(view, spec, old);
-      if (mount !== undefined) throw createRenameError(spec, old, mount);
+  for (const old of leftovers) {
+    const other = getServingService(old).spec;
+    const [mounts, { image, command, both }] = [listWrittenMounts(other), getKinds(other)];
+    const kinds = mounts.some((mount) => isDatabaseDirectory(other, mount)) ? [image, command] : [both];
+    for (const spec of index.find(kinds, mounts)) {
+      if (findRenamedMount(view, spec, old) !== undefined) rejectFirstSuccessor(view, added, old);
       yield;
     }
+    yield;
+  }
+}
+
+/** If several services would replace `old`, the error names the first service on its first volume. */
+function rejectFirstSuccessor(view: View, added: readonly ServiceSpec[], old: Service): void {
+  const mounts = added.flatMap((spec) => listWrittenMounts(spec).map(({ Source }) => ({ spec, Source })));
+  const bySource = Map.groupBy(mounts, ({ Source }) => Source);
+  const sources = new Set(listWrittenMounts(getServingService(old).spec).map(({ Source }) => Source));
+  for (const spec of new Set([...sources].flatMap((source) => bySource.get(source) ?? []).map((each) => each.spec))) {
+    const mount = findRenamedMount(view, spec, old);
+    if (mount !== undefined) throw createRenameError(spec, old, mount);
+  }
+}
+
+/** Like `rejectServerOfOtherStack` for each spec, but reads the databases of each volume only once. */
+function* rejectServersOfOtherStacks(view: View, added: readonly ServiceSpec[]): Pausable<void> {
+  const [index, indexedSources] = [new WriterIndex<Service>(), new Set<string>()];
+  const stacks = new Set(added.map(({ Labels }) => Labels[stackLabel]));
+  for (const spec of added) {
+    yield;
+    const mounts = listWrittenMounts(spec);
+    for (const { Source = "" } of mounts.filter((mount) => isDatabaseDirectory(spec, mount))) {
+      if (indexedSources.has(Source)) continue;
+      indexedSources.add(Source);
+      for (const old of view.volumeUsers("database", Source)) {
+        if ([...stacks].every((stack) => stack === old.spec.Labels[stackLabel])) continue;
+        const other = getServingService(old).spec;
+        index.add(old, [getKinds(other).both], listWrittenMounts(other));
+        yield;
+      }
+    }
+    if ([...index.find([getKinds(spec).both], mounts)].some((old) => findRenamedMount(view, spec, old) !== undefined))
+      rejectServerOfOtherStack(view, spec);
+  }
+}
+
+/** Returns the keys that are equal for services with the same PGDATA, and with the same image, command or both. */
+function getKinds(spec: ServiceSpec): Readonly<Record<"image" | "command" | "both", string>> {
+  const [directory, image, command] = [getPostgresDirectory(spec), getImageName(spec), getCommand(spec)];
+  return {
+    image: JSON.stringify({ directory, image }),
+    command: JSON.stringify({ directory, command }),
+    both: JSON.stringify({ directory, image, command }),
+  };
 }
 
 /**
@@ -107,12 +149,12 @@ function hasSameImage(left: ServiceSpec, right: ServiceSpec): boolean {
   return getImageName(left) === getImageName(right);
 }
 
-function hasSameCommand(...specs: readonly [ServiceSpec, ServiceSpec]): boolean {
-  const [left, right] = specs.map(({ TaskTemplate: { ContainerSpec } }) => [
-    ...(ContainerSpec.Command ?? []),
-    ...(ContainerSpec.Args ?? []),
-  ]);
-  return isSame(left, right);
+function hasSameCommand(left: ServiceSpec, right: ServiceSpec): boolean {
+  return isSame(getCommand(left), getCommand(right));
+}
+
+function getCommand({ TaskTemplate: { ContainerSpec } }: ServiceSpec): readonly string[] {
+  return [...(ContainerSpec.Command ?? []), ...(ContainerSpec.Args ?? [])];
 }
 
 /** Returns the local volumes that the service's tasks keep open for writing. Jobs and disposable data are left out. */
@@ -142,12 +184,10 @@ function listWrittenMountsOf(spec: ServiceSpec, source: string | undefined): rea
 
 /** Whether `other` can also write to the files of this mount of `spec`. */
 function isShared(view: View, spec: ServiceSpec, mount: Mount, other: ServiceSpec): boolean {
-  const getPath = ({ Source, VolumeOptions }: Mount): string =>
-    `${Source}/${VolumeOptions?.Subpath ?? ""}/`.replace(/\/+$/, "/");
-  const own = getPath(mount);
+  const own = getMountPath(mount);
   const overlaps = (path: string): boolean =>
     (path.startsWith(own) || own.startsWith(path)) && !/\{\{.*\.Service/s.test(path);
-  if (!listWrittenMountsOf(other, mount.Source).some((each) => overlaps(getPath(each)))) return false;
+  if (!listWrittenMountsOf(other, mount.Source).some((each) => overlaps(getMountPath(each)))) return false;
   const constraints = [spec, other].flatMap(({ TaskTemplate }) => getConstraints(TaskTemplate));
   return [...view.nodes()].some((node) => satisfiesConstraints(constraints, node));
 }
