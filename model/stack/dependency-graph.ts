@@ -7,14 +7,20 @@ type Condition = "running" | "released";
 /** The dependencies between the services of one deploy. Dependencies on other services are ignored. */
 export class DependencyGraph {
   readonly #edges = new Map<string, Map<string, Condition>>();
-  /** The services on which another service depends. */
-  readonly #dependencies = new Set<string>();
+  /** The reverse of `#edges`. */
+  readonly #dependents = new Map<string, string[]>();
+  /**
+   * Has the same paths as `#edges`, but omits many edges that a longer path implies. The release commands of one image
+   * have an edge for every pair, and a search of all those edges for each command would take cubic time.
+   */
+  readonly #searchEdges = new Map<string, Set<string>>();
 
   constructor(dependencies: ReadonlyMap<string, readonly string[]>) {
     for (const [name, others] of dependencies) {
       const present = others.filter((other) => dependencies.has(other));
-      this.#edges.set(name, new Map(present.map((other) => [other, "running"])));
-      for (const other of present) this.#dependencies.add(other);
+      this.#edges.set(name, new Map());
+      this.#searchEdges.set(name, new Set(present));
+      for (const other of present) this.#addEdge(name, other, "running");
     }
   }
 
@@ -27,43 +33,53 @@ export class DependencyGraph {
     if (dependents.length === 0) return true;
     const earlier = new Set([dependency]);
     // A cycle needs a path to a dependent, so the search is unnecessary if nothing depends on any of them.
-    if (dependents.some((name) => this.#dependencies.has(name)))
-      for (const name of earlier) for (const other of this.#edges.get(name)?.keys() ?? []) earlier.add(other);
+    if (dependents.some((name) => this.#dependents.has(name)))
+      for (const name of earlier) for (const other of this.#searchEdges.get(name) ?? []) earlier.add(other);
     const allowed = dependents.filter((name) => !earlier.has(name));
-    for (const edges of allowed.map((name) => this.#edges.get(name)))
-      if (edges?.get(dependency) !== "running") edges?.set(dependency, condition);
-    if (allowed.length > 0) this.#dependencies.add(dependency);
+    for (const name of allowed) {
+      this.#addEdge(name, dependency, condition);
+      const edges = this.#searchEdges.get(name) ?? new Set<string>();
+      for (const other of edges.size < earlier.size ? edges : earlier) if (earlier.has(other)) edges.delete(other);
+      edges.add(dependency);
+    }
     return allowed.length === dependents.length;
   }
 
+  #addEdge(name: string, dependency: string, condition: Condition): void {
+    const edges = this.#edges.get(name);
+    const known = edges?.get(dependency);
+    if (edges === undefined || known === "running") return;
+    edges.set(dependency, condition);
+    if (known === undefined && this.#dependents.get(dependency)?.push(name) === undefined)
+      this.#dependents.set(dependency, [name]);
+  }
+
+  /** The order of the result is unspecified. */
   listDependents(name: string, condition: Condition): readonly string[] {
-    return [...this.#edges].flatMap(([other, edges]) => (edges.get(name) === condition ? [other] : []));
+    return (this.#dependents.get(name) ?? []).filter((other) => this.#edges.get(other)?.get(name) === condition);
   }
 
   listDependencies(names: readonly string[], condition: Condition): readonly string[] {
-    const edges = names.flatMap((name) => [...(this.#edges.get(name) ?? [])]);
-    return [...new Set(edges.flatMap(([other, required]) => (required === condition ? [other] : [])))];
+    const found = new Set<string>();
+    for (const name of names)
+      for (const [other, required] of this.#edges.get(name) ?? []) if (required === condition) found.add(other);
+    return [...found];
   }
 
   /** Groups the services so that all dependencies of a service are in earlier groups. Throws if there is a cycle. */
   *listGroups(): Pausable<readonly (readonly string[])[]> {
     const nodes = new Map(
-      [...this.#edges].map(([name, { size }], position) => [
-        name,
-        { name, position, waits: size, users: [] as string[] },
-      ]),
+      [...this.#edges].map(([name, { size }], position) => [name, { name, position, waits: size }]),
     );
-    for (const [name, edges] of this.#edges) {
-      for (const other of edges.keys()) nodes.get(other)?.users.push(name);
-      yield;
-    }
     const groups: (readonly string[])[] = [];
     for (let group = [...nodes.values()].filter(({ waits }) => waits === 0); group.length > 0; ) {
       groups.push(group.map(({ name }) => name));
       const next: typeof group = [];
-      for (const { name, users } of group) {
+      for (const { name } of group) {
         nodes.delete(name);
-        for (const user of users.flatMap((each) => nodes.get(each) ?? [])) {
+        for (const each of this.#dependents.get(name) ?? []) {
+          const user = nodes.get(each);
+          if (user === undefined) continue;
           user.waits -= 1;
           if (user.waits === 0) next.push(user);
         }

@@ -48,10 +48,11 @@ export function* addReleaseDependencies(
       graph.listDependents(spec.Name, "running"),
     ];
     // Every step that waits for this rollout must come after the later command, or the deploy would deadlock.
-    const names = yield* filterPausably(
-      peers,
-      (name) => later.has(name) && graph.addDependents(name, users, "released"),
-    );
+    const laterPeers = peers.filter((name) => later.has(name));
+    const names =
+      users.length === 0
+        ? laterPeers
+        : yield* filterPausably(laterPeers, (name) => graph.addDependents(name, users, "released"));
     if (names.length > 0) laterReleases.set(spec.Name, names);
     yield;
   }
