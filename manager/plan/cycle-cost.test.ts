@@ -50,6 +50,9 @@ class CountingView extends BaseView {
     CountingView.keys.add(key);
     return found;
   }
+  override listKeys<Name extends TableName>(table: Name, index: IndexName<Name>, group: string): readonly string[] {
+    return this.#state.listKeys(table, index, group);
+  }
   override has<Name extends TableName>(
     table: Name,
     index: IndexName<Name>,

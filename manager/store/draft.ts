@@ -174,6 +174,11 @@ class OverlayDraft extends BaseView implements Draft {
     });
   }
 
+  override listKeys<Name extends TableName>(table: Name, index: IndexName<Name>, group: string): readonly string[] {
+    const keys = this.base.listKeys(table, index, group);
+    return this.#isUntouched(table) ? keys : [...new Set([...keys, ...this.#written[table].listKeys(index, group)])];
+  }
+
   #isUntouched(table: TableName): boolean {
     return this.#written[table].size === 0 && !this.#dropped.get(table)?.size;
   }

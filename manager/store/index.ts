@@ -3,7 +3,7 @@ import type { Labels } from "../../model/cluster/meta.ts";
 import { getOwner, listOuterStackKeys } from "../../model/cluster/nested-stacks.ts";
 import type { Rows, TableName } from "../../model/cluster/view.ts";
 import { tolerateInvalidSpec } from "../../model/compat/services.ts";
-import { getCoveringWildcard, listRouteReferences } from "../../model/http/claims.ts";
+import { formatTls, getCoveringWildcard, listRouteReferences } from "../../model/http/claims.ts";
 import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
 import { listPathKeys } from "../../model/http/path-keys.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
@@ -22,7 +22,7 @@ import { isMoveInProgress } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { listVolumeRoleKeys } from "../../model/volume/roles.ts";
 import { type FeatureTrait, featureIndexes, getFeatureTraits } from "./feature-tables.ts";
-import type { IndexKeyGetter } from "./table.ts";
+import { groupKey, type IndexKeyGetter } from "./table.ts";
 
 /** The secondary indexes of each table. An index maps a row to zero or more keys. */
 export const indexes = {
@@ -54,10 +54,18 @@ export const indexes = {
     outerStack: indexByOuterStack((labels) => labels[stackLabel]),
     routePath: indexByRoutes((routes) => routes.flatMap(listPathKeys)),
     /** The hosts and wildcards of the service's routes. */
-    host: indexByRoutes((routes) => routes.flatMap(getAllHosts)),
-    /** The wildcard names that would match the hosts of the service's routes. */
-    coveringWildcard: indexByRoutes((routes) =>
-      routes.flatMap(getAllHosts).flatMap((host) => getCoveringWildcard(host) ?? []),
+    host: indexByRoutes(listHosts),
+    /** The `tls` values of the service's routes, grouped by host. */
+    hostTls: indexByRoutes((routes) =>
+      routes.flatMap((route) => getAllHosts(route).map((host) => groupKey(host, formatTls(route.tls)))),
+    ),
+    /** The service's stack, grouped by the hosts and wildcards of its routes. */
+    hostStack: indexByRoutes((routes, stack) => listHosts(routes).map((host) => groupKey(host, stack))),
+    /** The service's stack, grouped by the wildcard names that would match the hosts of its routes. */
+    coveringWildcardStack: indexByRoutes((routes, stack) =>
+      listHosts(routes)
+        .flatMap((host) => getCoveringWildcard(host) ?? [])
+        .map((wildcard) => groupKey(wildcard, stack)),
     ),
     routeReference: indexByRoutes((routes) =>
       listRouteReferences(routes).map(({ kind, name }) => referenceKey(kind, name)),
@@ -201,11 +209,19 @@ function indexByOuterStack(
   return (row) => tolerateInvalidSpec(() => listOuterStackKeys(getStack(row.spec.Labels)), undefined);
 }
 
-function indexByRoutes(keysOf: (routes: readonly HttpRoute[]) => readonly string[]): IndexKeyGetter<Service> {
+function indexByRoutes(
+  keysOf: (routes: readonly HttpRoute[], stack: string) => readonly string[],
+): IndexKeyGetter<Service> {
   return ({ removedAt, spec }) => {
     const { routes } = getServiceSettings(spec);
-    return removedAt === undefined && routes.length > 0 ? [...new Set(keysOf(routes))] : undefined;
+    return removedAt === undefined && routes.length > 0
+      ? [...new Set(keysOf(routes, spec.Labels[stackLabel] ?? ""))]
+      : undefined;
   };
+}
+
+function listHosts(routes: readonly HttpRoute[]): readonly string[] {
+  return [...new Set(routes.flatMap(getAllHosts))];
 }
 
 export function slotKey({ serviceId, slot }: Pick<Task, "serviceId" | "slot">): string {

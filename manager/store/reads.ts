@@ -32,6 +32,8 @@ export interface IndexedView extends View {
     key: string,
     isHidden?: HiddenRowPredicate<Name>,
   ): boolean;
+  /** Returns the keys of a group (see `groupKey`). May include keys that have no rows in this view. */
+  listKeys<Name extends TableName>(table: Name, index: IndexName<Name>, group: string): readonly string[];
   tasksOfService(id: ServiceId): readonly Task[];
   tasksOfNode(id: NodeId): readonly Task[];
 }
@@ -46,8 +48,8 @@ export function emptyTables(indexed: IndexingMode): Tables {
 }
 
 /**
- * Implements View on top of four generic read methods. The committed state and transactions need to provide only these
- * four methods.
+ * Implements View on top of five generic read methods. The committed state and transactions need to provide only these
+ * five methods.
  */
 export abstract class BaseView extends FeatureView implements IndexedView {
   abstract has<Name extends TableName>(
@@ -56,6 +58,7 @@ export abstract class BaseView extends FeatureView implements IndexedView {
     key: string,
     isHidden?: HiddenRowPredicate<Name>,
   ): boolean;
+  abstract listKeys<Name extends TableName>(table: Name, index: IndexName<Name>, group: string): readonly string[];
 
   cluster(): Cluster | undefined {
     for (const row of this.all("cluster")) return row;

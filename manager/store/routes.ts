@@ -10,7 +10,7 @@ import {
   type RouteReference,
 } from "../../model/http/claims.ts";
 import { findContentProblem } from "../../model/http/file-content.ts";
-import { listOverlapKeys } from "../../model/http/path-keys.ts";
+import { getPathKey, listOverlapKeys } from "../../model/http/path-keys.ts";
 import { isReservation } from "../../model/http/reservation.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { listLabeledRoutes, listWeakenedUrls } from "../../model/http/serving-route.ts";
@@ -19,9 +19,10 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
-import { nameKey } from "./index.ts";
+import { type IndexName, nameKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 import { getHostNames, requireRoutesWithinLimits } from "./route-limits.ts";
+import { groupKey } from "./table.ts";
 
 /**
  * Throws if the routes exceed a limit of their stack, if a route's host belongs to another stack, or if a route refers
@@ -29,14 +30,8 @@ import { getHostNames, requireRoutesWithinLimits } from "./route-limits.ts";
  */
 export function requireUsableRoutes(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
   requireRoutesWithinLimits(view, spec, own);
-  const claims = listNewClaims(spec, own);
-  const names = new Set([...new Set(claims.map(({ host }) => host))].flatMap(withCoveringWildcard));
-  const isForeign = (other: Service): boolean => other.id !== own?.id && getStack(other.spec) !== getStack(spec);
-  const wildcards = [...new Set(claims.map(({ host }) => host).filter((host) => host.startsWith("*")))];
-  const covered = wildcards.flatMap((wildcard) => view.find("service", "coveringWildcard", wildcard));
-  if ([...listHostUsers(view, names), ...covered].some(isForeign))
-    for (const [claim] of Map.groupBy(claims, ({ host }) => host).values())
-      if (claim !== undefined) requireOwnHost(view, claim, { spec, own });
+  for (const [claim] of Map.groupBy(listNewClaims(spec, own), ({ host }) => host).values())
+    if (claim !== undefined) requireOwnHost(view, claim, { spec, own });
   for (const reference of listNewReferences(getServiceSettings(spec).routes, getRoutes(own))) {
     const { kind, name, label, use } = reference;
     const row = findReferencedSecretOrConfig(view, reference);
@@ -50,7 +45,7 @@ export function requireUsableRoutes(view: IndexedView, spec: ServiceSpec, own: S
  * Returns the route conflicts with other services in the same stack. Two routes conflict if they have the same host and
  * path, or the same host with different `tls` values.
  */
-export function listRouteConflicts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): readonly string[] {
+export function listRouteConflicts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): Iterable<string> {
   return listClaimConflicts(view, listNewClaims(spec, own), own);
 }
 
@@ -66,7 +61,8 @@ export function findBlockingConflict(
 ): string | undefined {
   const existingClaimKeys = new Set(listExistingClaims(spec, own).map(({ host, path }) => host + path));
   const claims = listNewClaims(spec, own).filter(({ host, path }) => !existingClaimKeys.has(host + path));
-  return listClaimConflicts(view, claims, own)[0];
+  const [conflict] = listClaimConflicts(view, claims, own);
+  return conflict;
 }
 
 /** Returns the hosts and paths of a previous spec that the service has given up to other services of its stack. */
@@ -100,26 +96,55 @@ function hasClaim(service: Service, { host, path }: HostClaim): boolean {
   return getRoutes(service).some((route) => route.path.toLowerCase() === path && getAllHosts(route).includes(host));
 }
 
-function listClaimConflicts(
+/** Yields the conflicts in the order of the claims. Most callers need only the first conflict. */
+function* listClaimConflicts(
   view: IndexedView,
   claims: readonly HostClaim[],
   own: Service | undefined,
-): readonly string[] {
+): Generator<string> {
   const [paths, tlsValues] = [new Set(claims.map(({ path }) => path)), new Set(claims.map(({ tls }) => tls))];
   const mayConflict = ({ path, tls }: HttpRoute): boolean =>
     paths.has(path.toLowerCase()) || tlsValues.size > 1 || !tlsValues.has(formatTls(tls));
   const claimsByHost = Map.groupBy(claims, ({ host }) => host);
   const conflicts = new Map<HostClaim, string[]>();
-  for (const other of listHostUsers(view, new Set(claimsByHost.keys()))) {
+  for (const other of listRivals(view, claimsByHost, own)) {
     if (other.id === own?.id || isReservation(other.spec)) continue;
     for (const held of listHostClaims(getRoutes(other).filter(mayConflict)))
       for (const claim of claimsByHost.get(held.host) ?? []) {
         const conflict = findClaimConflict(claim, held, `service ${other.spec.Name}`);
-        if (conflict !== undefined && conflicts.get(claim)?.push(conflict) === undefined)
-          conflicts.set(claim, [conflict]);
+        if (conflict === undefined) continue;
+        if (claim === claims[0]) yield conflict;
+        else if (conflicts.get(claim)?.push(conflict) === undefined) conflicts.set(claim, [conflict]);
       }
   }
-  return claims.flatMap((claim) => conflicts.get(claim) ?? []);
+  yield* claims.flatMap((claim) => conflicts.get(claim) ?? []);
+}
+
+/** Like `listHostUsers`, but may omit the services that cannot conflict with the claims. */
+function listRivals(
+  view: IndexedView,
+  claimsByHost: ReadonlyMap<string, readonly HostClaim[]>,
+  own: Service | undefined,
+): readonly Service[] {
+  const names = new Set(claimsByHost.keys());
+  if (!isCrowded(view, names)) return listHostUsers(view, names);
+  const [paths, tlsKeys] = [new Set<string>(), new Set<string>()];
+  for (const [host, claims] of claimsByHost) {
+    for (const { path } of claims) paths.add(path);
+    for (const tls of new Set(claims.map((claim) => claim.tls)))
+      for (const key of listOtherKeys(view, "hostTls", host, tls)) tlsKeys.add(key);
+  }
+  const candidates = new Set([
+    ...[...paths].flatMap((path) => view.find("service", "routePath", getPathKey(path))),
+    ...[...tlsKeys].flatMap((key) => view.find("service", "hostTls", key)),
+  ]);
+  const rivals = [...candidates].filter(
+    (other) => other.id !== own?.id && !isReservation(other.spec) && usesAnyHost(other, names),
+  );
+  if (rivals.length <= 1) return rivals;
+  // The order decides which service an error names, and must not depend on how crowded the host is.
+  const ids = new Set(rivals.map(({ id }) => id));
+  return listHostUsers(view, names).filter(({ id }) => ids.has(id));
 }
 
 /** Returns the services that have a route with one of these host names or wildcards. */
@@ -165,14 +190,17 @@ export function listHostSharers(view: IndexedView, own: Service | undefined, nex
 export function listUrlSharers(view: IndexedView, own: Service | undefined, next: ServiceSpec): readonly Labels[] {
   const routes = [...getRoutes(own), ...getServiceSettings(next).routes];
   const names = listMatchingNames(routes);
-  let userCount = 0;
-  // Many services can also have the same path on different hosts, and then the lookup by host is cheaper.
-  const isCrowded = [...names].some((name) => view.has("service", "host", name, () => ++userCount <= hostUsersMax));
-  if (!isCrowded) return listHostSharers(view, own, next);
+  if (!isCrowded(view, names)) return listHostSharers(view, own, next);
   const keys = [...new Set(routes.flatMap(listOverlapKeys))];
   return [...new Set(keys.flatMap((key) => view.find("service", "routePath", key)))]
     .filter((other) => other.id !== own?.id && usesAnyHost(other, names))
     .map(({ spec }) => spec.Labels);
+}
+
+/** Many services can also have the same path on different hosts, and then a lookup by host is cheaper than by path. */
+function isCrowded(view: IndexedView, names: ReadonlySet<string>): boolean {
+  let userCount = 0;
+  return [...names].some((name) => view.has("service", "host", name, () => ++userCount <= hostUsersMax));
 }
 
 const hostUsersMax = 20;
@@ -219,15 +247,19 @@ function requireOwnHost(
   { spec, own }: { readonly spec: ServiceSpec; readonly own: Service | undefined },
 ): void {
   const wildcard = getCoveringWildcard(host);
-  const holders = [
-    ...view.find("service", "host", host),
-    ...(wildcard === undefined
-      ? view.find("service", "coveringWildcard", host)
-      : view.find("service", "host", wildcard)),
-  ];
-  if (holders.every((other) => other.id === own?.id || getStack(other.spec) === getStack(spec))) return;
+  const isForeign = (index: "hostStack" | "coveringWildcardStack", name: string): boolean =>
+    listOtherKeys(view, index, name, getStack(spec)).some((key) =>
+      view.find("service", index, key).some(({ id }) => id !== own?.id),
+    );
+  const overlaps = wildcard === undefined ? isForeign("coveringWildcardStack", host) : isForeign("hostStack", wildcard);
+  if (!overlaps && !isForeign("hostStack", host)) return;
   const owner = getStack(spec) === "" ? "by a stack" : `outside stack ${getStack(spec)}`;
   throw invalid(`label ${label}: host ${host} is in use ${owner}; use another host, or remove the other route first`);
+}
+
+/** Returns the keys of a host's group in the index, except the key for `value`. */
+function listOtherKeys(view: IndexedView, index: IndexName<"service">, host: string, value: string): readonly string[] {
+  return view.listKeys("service", index, host).filter((key) => key !== groupKey(host, value));
 }
 
 function getStack({ Labels }: SharedSpec): string {

@@ -110,6 +110,9 @@ class CommittedState extends BaseView implements State {
   ): boolean {
     return this.tables[table].has(index, key, isHidden);
   }
+  override listKeys<Name extends TableName>(table: Name, index: IndexName<Name>, group: string): readonly string[] {
+    return this.tables[table].listKeys(index, group);
+  }
 }
 
 /**

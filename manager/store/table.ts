@@ -19,6 +19,13 @@ interface Index<Row> {
   readonly name: string;
   readonly keys: IndexKeyGetter<Row>;
   readonly found: IndexEntries<Row>;
+  /** The keys of each group. Built on first use, because few indexes have groups. */
+  groups?: Map<string, Set<string>>;
+}
+
+/** Returns a key that `listKeys` finds under its group. The group's name must not contain a space. */
+export function groupKey(group: string, value: string): string {
+  return `${group} ${value}`;
 }
 
 /** Whether a table builds its indexes up front or on first use. A draft rarely needs most of its indexes. */
@@ -57,10 +64,10 @@ export class Table<Row extends { readonly id: string }> {
     }
     const before = cell.row;
     cell.row = row;
-    for (const { keys, found } of this.#indexes) {
-      const oldKeys = keys(before);
-      const newKeys = keys(row);
-      if (oldKeys !== newKeys) relink(found, toKeyList(oldKeys), toKeyList(newKeys), cell);
+    for (const index of this.#indexes) {
+      const oldKeys = index.keys(before);
+      const newKeys = index.keys(row);
+      if (oldKeys !== newKeys) relink(index, toKeyList(oldKeys), toKeyList(newKeys), cell);
     }
     return before;
   }
@@ -70,8 +77,8 @@ export class Table<Row extends { readonly id: string }> {
     const cell = this.#cells.get(id);
     if (cell === undefined) return undefined;
     this.#cells.delete(id);
-    for (const { keys, found } of this.#indexes) {
-      for (const key of toKeyList(keys(cell.row))) unlink(found, key, cell);
+    for (const index of this.#indexes) {
+      for (const key of toKeyList(index.keys(cell.row))) unlink(index, key, cell);
     }
     return cell.row;
   }
@@ -91,11 +98,22 @@ export class Table<Row extends { readonly id: string }> {
     return false;
   }
 
+  /** Returns the keys of a group that have rows. See `groupKey`. */
+  listKeys(name: string, group: string): readonly string[] {
+    const index = this.#getIndex(name);
+    if (index === undefined) return noKeys;
+    if (index.groups === undefined) {
+      index.groups = new Map();
+      for (const key of index.found.keys()) addToGroup(index.groups, key);
+    }
+    return [...(index.groups.get(group) ?? noKeys)];
+  }
+
   #add(row: Row): void {
     const cell = { row };
     this.#cells.set(row.id, cell);
-    for (const { keys, found } of this.#indexes) {
-      for (const key of toKeyList(keys(row))) link(found, key, cell);
+    for (const index of this.#indexes) {
+      for (const key of toKeyList(index.keys(row))) link(index, key, cell);
     }
   }
 
@@ -106,7 +124,7 @@ export class Table<Row extends { readonly id: string }> {
     if (keys === undefined) return undefined;
     const index: Index<Row> = { name, keys, found: new Map() };
     for (const cell of this.#cells.values()) {
-      for (const key of toKeyList(keys(cell.row))) link(index.found, key, cell);
+      for (const key of toKeyList(keys(cell.row))) link(index, key, cell);
     }
     this.#indexes.push(index);
     return index;
@@ -126,15 +144,10 @@ function getRows<Row>(cells: ReadonlySet<Cell<Row>>): Row[] {
   return rows;
 }
 
-function relink<Row>(
-  found: IndexEntries<Row>,
-  oldKeys: readonly string[],
-  newKeys: readonly string[],
-  cell: Cell<Row>,
-): void {
+function relink<Row>(index: Index<Row>, oldKeys: readonly string[], newKeys: readonly string[], cell: Cell<Row>): void {
   const [wasKey, isKey] = [createLookup(oldKeys), createLookup(newKeys)];
-  for (const key of oldKeys) if (!isKey(key)) unlink(found, key, cell);
-  for (const key of newKeys) if (!wasKey(key)) link(found, key, cell);
+  for (const key of oldKeys) if (!isKey(key)) unlink(index, key, cell);
+  for (const key of newKeys) if (!wasKey(key)) link(index, key, cell);
 }
 
 /**
@@ -148,19 +161,33 @@ function createLookup(keys: readonly string[]): (key: string) => boolean {
 }
 
 /** Adds a cell to the index under a key. This is idempotent, because a row may have the same key twice. */
-function link<Row>(found: IndexEntries<Row>, key: string, cell: Cell<Row>): void {
+function link<Row>({ found, groups }: Index<Row>, key: string, cell: Cell<Row>): void {
   const existing = found.get(key);
+  if (groups !== undefined && existing === undefined) addToGroup(groups, key);
   if (existing instanceof Set) existing.add(cell);
   else if (existing === undefined || existing === cell) found.set(key, cell);
   else found.set(key, new Set([existing, cell]));
 }
 
-function unlink<Row>(found: IndexEntries<Row>, key: string, cell: Cell<Row>): void {
+function unlink<Row>({ found, groups }: Index<Row>, key: string, cell: Cell<Row>): void {
   const existing = found.get(key);
-  if (!(existing instanceof Set)) {
-    if (existing === cell) found.delete(key);
-    return;
-  }
-  existing.delete(cell);
-  if (existing.size === 0) found.delete(key);
+  if (existing instanceof Set) existing.delete(cell);
+  if (existing instanceof Set ? existing.size > 0 : existing !== cell) return;
+  found.delete(key);
+  if (groups !== undefined) removeFromGroup(groups, key);
+}
+
+function addToGroup(groups: Map<string, Set<string>>, key: string): void {
+  const group = getGroup(key);
+  groups.set(group, (groups.get(group) ?? new Set<string>()).add(key));
+}
+
+function removeFromGroup(groups: Map<string, Set<string>>, key: string): void {
+  const group = getGroup(key);
+  groups.get(group)?.delete(key);
+  if (groups.get(group)?.size === 0) groups.delete(group);
+}
+
+function getGroup(key: string): string {
+  return key.slice(0, key.indexOf(" "));
 }

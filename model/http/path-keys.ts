@@ -4,8 +4,17 @@ import type { HttpRoute } from "./route.ts";
 
 /** Returns the keys under which the route is indexed. */
 export function listPathKeys({ path }: HttpRoute): readonly string[] {
-  const prefixes = listPrefixes(path);
-  return [`at ${prefixes.at(-1)}`, ...prefixes.slice(0, -1).map((prefix) => `below ${prefix}`)];
+  return [
+    getPathKey(path),
+    ...listPrefixes(path)
+      .slice(0, -1)
+      .map((prefix) => `below ${prefix}`),
+  ];
+}
+
+/** Returns the key of the routes that have exactly this path. */
+export function getPathKey(path: string): string {
+  return `at ${listPrefixes(path).at(-1)}`;
 }
 
 /** Returns the keys of all routes whose path contains this route's path, or is within that path. */

@@ -214,3 +214,8 @@ test("parses a linear number of image names to update services with release comm
   };
   expect((await count(200)) / (await count(50))).toBeLessThan(5);
 });
+
+test("reads a linear number of rows for a dry run of new services with a protected path on one host", () =>
+  expectLinearGrowth(({ admin }, count) =>
+    admin.deploy(toFile(count, `replicas=0 ${toRouteLine("/p#")} ${allow}`), { DryRun: true }),
+  ));

@@ -49,6 +49,10 @@ export class MaskedView extends BaseView {
   ): boolean {
     return this.#source.has(table, index, key, isHidden);
   }
+
+  override listKeys<Name extends TableName>(table: Name, index: IndexName<Name>, group: string): readonly string[] {
+    return this.#source.listKeys(table, index, group);
+  }
 }
 
 /**
