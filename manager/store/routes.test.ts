@@ -10,7 +10,7 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import { createDraft } from "./draft.ts";
 import type { IndexedView } from "./reads.ts";
-import { getRoutes, listRouteConflicts, requireUsableRoutes } from "./routes.ts";
+import { getRoutes, listRouteConflicts, listUrlSharers, requireUsableRoutes } from "./routes.ts";
 import { apply, createState } from "./state.ts";
 
 const route = fc.record({
@@ -104,4 +104,14 @@ test.each([0, 25])("finds the same conflicts and foreign hosts as a scan if %i m
     }),
     { numRuns: 300 },
   );
+});
+
+test("lists the older of two services with the same route first on a crowded host", () => {
+  const onPaths = (name: string, ...paths: readonly string[]): ServiceSpec =>
+    toSpec(name, { stack: "shop", routes: paths.map((path) => ({ host: "a.shop.test", path, tls: "off" })) });
+  const [older, newer] = [onPaths("older", "/a/b"), onPaths("newer", "/", "/a/b")];
+  const crowd = Array.from({ length: 25 }, (_, index) => onPaths(`p${index}`, `/p${index}`));
+  const draft = createDraft(createState());
+  for (const spec of [...crowd, older, newer]) draft.put("service", toRow(spec));
+  expect(listUrlSharers(draft, undefined, onPaths("own", "/a"))).toEqual([older.Labels, newer.Labels]);
 });

@@ -141,9 +141,17 @@ function listRivals(
   const rivals = [...candidates].filter(
     (other) => other.id !== own?.id && !isReservation(other.spec) && usesAnyHost(other, names),
   );
-  if (rivals.length <= 1) return rivals;
-  // The order decides which service an error names, and must not depend on how crowded the host is.
-  const ids = new Set(rivals.map(({ id }) => id));
+  // The order decides which service an error names.
+  return rivals.length <= 1 ? rivals : sortLikeHostUsers(view, names, rivals);
+}
+
+/** Keeps a result independent of how crowded a host is. This reads all users of the hosts. */
+function sortLikeHostUsers(
+  view: IndexedView,
+  names: ReadonlySet<string>,
+  services: readonly Service[],
+): readonly Service[] {
+  const ids = new Set(services.map(({ id }) => id));
   return listHostUsers(view, names).filter(({ id }) => ids.has(id));
 }
 
@@ -192,9 +200,13 @@ export function listUrlSharers(view: IndexedView, own: Service | undefined, next
   const names = listMatchingNames(routes);
   if (!isCrowded(view, names)) return listHostSharers(view, own, next);
   const keys = [...new Set(routes.flatMap(listOverlapKeys))];
-  return [...new Set(keys.flatMap((key) => view.find("service", "routePath", key)))]
-    .filter((other) => other.id !== own?.id && usesAnyHost(other, names))
-    .map(({ spec }) => spec.Labels);
+  const sharers = [...new Set(keys.flatMap((key) => view.find("service", "routePath", key)))].filter(
+    (other) => other.id !== own?.id && usesAnyHost(other, names),
+  );
+  // Of two equal routes, the earlier route serves the requests.
+  const paths = sharers.flatMap((other) => [...new Set(getRoutes(other).map(({ path }) => path.toLowerCase()))]);
+  const hasEqualPaths = new Set(paths).size < paths.length;
+  return (hasEqualPaths ? sortLikeHostUsers(view, names, sharers) : sharers).map(({ spec }) => spec.Labels);
 }
 
 /** Many services can also have the same path on different hosts, and then a lookup by host is cheaper than by path. */
