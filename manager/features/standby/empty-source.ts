@@ -1,12 +1,8 @@
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
-import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
-import { getServingService } from "../../../model/release/hold.ts";
 import { formatVolumeIgnoreLabel, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { isDatabaseDirectory } from "../../../model/volume/database.ts";
 import { listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
-import { listVolumes } from "../../operations/replica.ts";
 import { describeEmptiedVolume } from "../../volume/move-checks.ts";
 
 /* Decides whether a refresh may copy a replica that has no files. */
@@ -27,14 +23,9 @@ export function findEmptySourceProblem(
     const name = emptyNames.find((each) => (copy.filledVolumes ?? copy.volumes).includes(each));
     if (name !== undefined) return describeEmptiedVolume(view, service, { name, from, copy });
   }
+  // An empty copy would look like a success, although a wrong mount path may send the files to the container instead.
   const { spec } = service;
   if (omitIgnoredData(containerLayer, spec).length === 0) return undefined;
-  // A database has files from its first start. The live mode is meant for uploads, of which a new service has none.
-  const serving = getServingService(service);
-  const hasDatabase = listVolumes(view, { service: serving, slot }, from).some(({ path }) =>
-    isDatabaseDirectory(serving.spec, { Target: path }),
-  );
-  if (getStandbyPolicy(spec)?.mode === "live" && !hasDatabase) return undefined;
   const label = formatVolumeIgnoreLabel(containerLayer, spec);
   return `volume ${emptyNames.join(", ")} ${noFilesText}; if it may be empty, set the label ${label}`;
 }

@@ -184,19 +184,20 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
   });
 
   /** Creates a service on w1 whose volume has never had files. */
-  const createEmpty = async (name: string, flags: string, path = "/data"): Promise<void> => {
+  const createEmpty = async (name: string, flags: string): Promise<void> => {
     service = name;
     await world.node("w1").engine.createVolume(`${name}_data`, {});
     await until("the report of the volume", async () => (await world.copies(`${name}_data`))["w1"]);
-    const mount = `--mount src=${name}_data,dst=${path}`;
+    const mount = `--mount src=${name}_data,dst=/data`;
     await run(`service create -d --no-resolve-image --name ${name} ${mount} --label skein.standby=1h ${flags}busybox`);
     await world.untilRunningOn(name, "w1");
   };
   const live = "--label skein.standby.mode=live ";
+  const mayBeEmpty = `${live}--label skein.volume-ignore=/ `;
 
-  test("reports a volume without files that may belong to a database, until the advice is followed", async () => {
-    await createEmpty("redis", live, "/var/lib/redis");
-    expect(await refresh()).toContain("volume redis_data has no files");
+  test("reports a volume without files in any mode, until the advice is followed", async () => {
+    await createEmpty("typo", live);
+    expect(await refresh()).toContain("volume typo_data has no files");
     await createEmpty("app", "");
     expect(await refresh()).toMatch(/mounted where the application writes.*skein.volume-ignore=\/$/);
     await run("service update -d --no-resolve-image --label-add skein.volume-ignore=/ app");
@@ -213,7 +214,7 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
   });
 
   test("never replaces a copy that has files with an empty copy, also after a change of the standby", async () => {
-    await createEmpty("photos", live);
+    await createEmpty("photos", mayBeEmpty);
     expect(await refresh()).toEqual([]);
     writeFileSync(file("photos_data"), "photo");
     expect(await refresh()).toEqual(["photos_data"]);
@@ -237,8 +238,8 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     expect(listRows().filter(({ capturedAt }) => capturedAt)).toMatchObject([{ id }]);
   });
 
-  test("copies uploads that have never had files without an alert, and fails over to that copy", async () => {
-    await createEmpty("files", live);
+  test("copies a volume that may be empty without an alert, and fails over to that copy", async () => {
+    await createEmpty("files", mayBeEmpty);
     expect(await refresh()).toEqual([]);
     const problems = findProblems(getLeader().view(), Date.now() + 60_000);
     expect(problems.filter(({ about }) => about.name === "files")).toEqual([]);
