@@ -108,7 +108,8 @@ function compareFiles(
   if (getRecreatedShare(before, after, 0) >= minDirectoryShare) return "recreated";
   if (getRecreatedShare(before, after, 0.1) >= minFileShare) return "recreated";
   // A database in a subdirectory leaves the volume nonempty between the deletion and the next start.
-  if (isDatabase && getRemainingShare(before, after) < 0.1) return "recreated";
+  // Another volume may have been emptied, and have received new files since.
+  if (getRemainingShare(before, after) < 0.1) return isDatabase ? "recreated" : "shrunk";
   // A file such as a Redis dump halves in normal use, but so does a small SQLite database that starts over.
   return getRecreatedShare(before, after, 0.5) >= 0.25 ? "shrunk" : "same";
 }

@@ -238,6 +238,26 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     expect(listRows().filter(({ capturedAt }) => capturedAt)).toMatchObject([{ id }]);
   });
 
+  test.each([
+    ["albums", "after a refresh has found it empty", true],
+    ["videos", "before the next refresh", false],
+  ])("keeps the files of the only volume of %s if it is wiped and gets a new file %s", async (name, _, isSeenEmpty) => {
+    await createEmpty(name, live);
+    const [upload, later] = [file(`${name}_data`), `${file(`${name}_data`)}2`];
+    writeFileSync(upload, Buffer.alloc(200_000, "x"));
+    expect(await refresh()).toEqual([`${name}_data`]);
+    const { id } = await untilAttempted();
+    rmSync(upload);
+    if (isSeenEmpty) expect(await refresh()).toContain(`--copy ${id}`);
+    writeFileSync(later, "new");
+    expect(await refresh()).toEqual([`${name}_data`]);
+    expect(listKept()).toMatchObject([{ id }]);
+    const titles = findProblems(getLeader().view(), Date.now()).map(({ title }) => title);
+    expect(titles.includes(`Volume ${name}_data of ${name} has lost all or most of its data`)).toBe(isSeenEmpty);
+    await run(`service failover --yes ${name} --copy ${id}`);
+    expect(readFileSync(file(`${name}_data`, "w2"))).toHaveLength(200_000);
+  });
+
   test("copies a volume that may be empty without an alert, and fails over to that copy", async () => {
     await createEmpty("files", mayBeEmpty);
     expect(await refresh()).toEqual([]);

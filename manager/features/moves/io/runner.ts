@@ -169,10 +169,6 @@ export class MoveRunner {
     const { problem } = await checkSource(this.#port, this.#move, this.#signal);
     if (problem !== undefined) throw new Error(problem);
     const source = recent ?? parseSourceReport(await this.#run(from, { kind: "inspect" }));
-    const emptyNames = volumes.filter((_, index) => source.volumes[index]?.isEmpty === true);
-    const lost = emptyNames.find((name) => standby.filledVolumes?.includes(name));
-    if (lost !== undefined && emptyNames.length === volumes.length)
-      throw new Error(describeEmptiedVolume(this.#port.view(), this.#service, { name: lost, from, copy: standby }));
     const service = getServingService(this.#service);
     const mounts = listVolumes(this.#port.view(), { service, slot }, from);
     const isDatabasePath = (Target: string) => isDatabaseDirectory(service.spec, { Target });
@@ -180,6 +176,10 @@ export class MoveRunner {
     const event = detectLostFiles(standby, inspected, this.#port.clock.now());
     if (event !== undefined)
       await this.#port.submit({ kind: "noteStandby", standbyId: standby.id, event }, this.#signal);
+    const emptyNames = volumes.filter((_, index) => source.volumes[index]?.isEmpty === true);
+    const lost = emptyNames.find((name) => standby.filledVolumes?.includes(name));
+    if (lost !== undefined && emptyNames.length === volumes.length)
+      throw new Error(describeEmptiedVolume(this.#port.view(), this.#service, { name: lost, from, copy: standby }));
   }
 
   async #copyUntilConverged(): Promise<void> {

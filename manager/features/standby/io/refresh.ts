@@ -130,13 +130,14 @@ export class Refresh {
     );
     const source = parseStageReport(await run(from, { kind: "stage", serviceId, maxPauseMs, isLive, watchedPaths }));
     const filledVolumes = this.#standby.volumes.filter((_, index) => source.volumes[index]?.isEmpty === false);
+    // The copy is set aside first, because the next refresh may find new files in an emptied volume.
+    const protectedNames = await this.#protectFiles(source, signal);
     this.#rejectEmptySource(filledVolumes);
     const confirmation = { kind: "confirm", captureId: source.unchangedSince, capturedAt: stagedAt } as const;
     if (source.unchangedSince !== "" && (await run(to, confirmation)) === true) {
       this.#result = { ...this.#result, capturedAt: stagedAt, filledVolumes };
       return;
     }
-    const protectedNames = await this.#protectFiles(source, filledVolumes, signal);
     this.#rejectFutilePause(source);
     const captureId = `${stagedAt}-${Math.floor(this.#port.random.fraction() * 2 ** 32)}`;
     const mayBeEmpty = filledVolumes.length === 0;
@@ -157,7 +158,7 @@ export class Refresh {
     if (error !== "") throw new Error(`node ${getNodeName(this.#port.view(), from)}: ${error}`);
     // The database may have started over since `stage`, and the next refresh would then keep the wrong copy.
     const volumes = source.volumes.map((volume, index) => ({ ...volume, ...captured?.[index] }));
-    await this.#protectFiles({ ...source, volumes }, filledVolumes, signal);
+    await this.#protectFiles({ ...source, volumes }, signal);
     const lastingNames = this.#listLastingVolumes().filter((name) => filledVolumes.includes(name));
     const refreshCounts = counts
       .filter(({ name }) => lastingNames.includes(name))
@@ -200,17 +201,11 @@ export class Refresh {
   }
 
   /** Returns the volumes that must have files in the next copy. If one is empty, a successor takes over the refreshes. */
-  async #protectFiles(
-    source: StageReport,
-    filledVolumes: readonly string[],
-    signal: AbortSignal,
-  ): Promise<readonly string[]> {
+  async #protectFiles(source: StageReport, signal: AbortSignal): Promise<readonly string[]> {
     const { id, slot, from, volumes: names } = this.#standby;
     const service = getServingService(this.#service);
     const mounts = listVolumes(this.#port.view(), { service, slot }, from);
     const protectedNames = listProtectedVolumes(this.#standby, mounts, this.#port.clock.now());
-    // `#rejectEmptySource` has found no copy with files.
-    if (filledVolumes.length === 0) return protectedNames;
     const previous = this.#findPreviousCopy();
     const isDatabasePath = (Target: string) => isDatabaseDirectory(service.spec, { Target });
     const inspected = { mounts, isDatabasePath, names, volumes: source.volumes };
