@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CopyMethodChooser } from "./copy-method.ts";
+import { chooseMethod, initialChoice } from "./copy-method.ts";
 
 test.each([
   ["keeps fast clones", 1, [200, 400, 450], "clone"],
@@ -10,7 +10,13 @@ test.each([
   ["returns to clones if patching is slower", 1, [1_500, 1_800, 9_000, 8_000], "clone"],
   ["does not try a slow patch again for the same clones", 1, [1_500, 1_800, 9_000, 8_000, 1_900, 2_000], "clone"],
 ])("%s", (_, gigabytes, durationsMs, method) => {
-  const chooser = new CopyMethodChooser();
-  for (const ms of durationsMs) chooser.record(ms, gigabytes * 1e9);
-  expect(chooser.method).toBe(method);
+  const choice = durationsMs.reduce((last, ms) => chooseMethod(last, { ms, bytes: gigabytes * 1e9 }), initialChoice);
+  expect(choice.method).toBe(method);
+});
+
+test.each([
+  [2, "patch"],
+  [50, "clone"],
+])("after one clone of %i GB has reached the pause limit, the method is %s", (gigabytes, method) => {
+  expect(chooseMethod(initialChoice, { ms: 1_000, bytes: gigabytes * 1e9, hasExpired: true }).method).toBe(method);
 });

@@ -4,32 +4,40 @@ export type CopyMethod = "clone" | "patch";
 /** The assumed duration of a comparison until it has been measured. This is the speed for files in the page cache. */
 const assumedPatch = { minMs: 250, bytesPerMs: 3e6 } as const;
 
+/** The method in use, and the last two durations of each method. */
+export interface MethodChoice {
+  readonly method: CopyMethod;
+  readonly recentMs: Readonly<Record<CopyMethod, readonly number[]>>;
+}
+
+export const initialChoice: MethodChoice = { method: "clone", recentMs: { clone: [], patch: [] } };
+
+interface Measurement {
+  readonly ms: number;
+  /** The total size of the large files. */
+  readonly bytes: number;
+  /** Whether the pause reached its limit before the files were copied. */
+  readonly hasExpired?: boolean;
+}
+
 /**
- * Chooses the method with the shorter pause on a file system with reflinks. A clone takes time for each extent, and
- * random writes to a cloned file add extents. Cloning a busy database therefore becomes slower than reading it.
+ * Chooses the method with the shorter pause on a file system with reflinks, after a run of the current method. A clone
+ * takes time for each extent, and random writes to a cloned file add extents. Cloning a busy database therefore becomes
+ * slower than reading it.
  */
-export class CopyMethodChooser {
-  #method: CopyMethod = "clone";
-  /** The last two durations of each method. One slow run proves little, and the first patch copies whole files. */
-  readonly #recentMs: Record<CopyMethod, readonly number[]> = { clone: [], patch: [] };
-
-  get method(): CopyMethod {
-    return this.#method;
-  }
-
-  /** Records how long the current method took for large files with a total size of `bytes`. */
-  record(ms: number, bytes: number): void {
-    const recent = [...this.#recentMs[this.#method].slice(-1), ms];
-    this.#recentMs[this.#method] = recent;
-    if (recent.length < 2) return;
-    const cloneMs = Math.min(...this.#recentMs.clone);
-    const measured = this.#recentMs.patch;
-    const patchMs = measured.length > 0 ? Math.min(...measured) : bytes / assumedPatch.bytesPerMs;
-    // A change to patching writes the busy files once in full, so it must promise a clear gain.
-    const isPatchBetter =
-      this.#method === "patch" ? patchMs <= cloneMs : 2 * Math.max(patchMs, assumedPatch.minMs) < cloneMs;
-    const next = isPatchBetter ? "patch" : "clone";
-    if (next !== this.#method) this.#recentMs[next] = [];
-    this.#method = next;
-  }
+export function chooseMethod(choice: MethodChoice, { ms, bytes, hasExpired = false }: Measurement): MethodChoice {
+  const { method } = choice;
+  // One slow run proves little, and the first patch copies whole files. A wasted pause, however, must not be repeated.
+  const recent = hasExpired ? [ms, ms] : [...choice.recentMs[method].slice(-1), ms];
+  const recentMs = { ...choice.recentMs, [method]: recent };
+  if (recent.length < 2) return { method, recentMs };
+  const cloneMs = Math.min(...recentMs.clone);
+  const patchMs =
+    recentMs.patch.length > 0
+      ? Math.min(...recentMs.patch)
+      : Math.max(assumedPatch.minMs, bytes / assumedPatch.bytesPerMs);
+  // A change to patching writes the busy files once in full, so working clones are given up only for a clear gain.
+  const margin = method === "clone" && !hasExpired ? 2 : 1;
+  const next = margin * patchMs < cloneMs ? "patch" : "clone";
+  return { method: next, recentMs: next === method ? recentMs : { ...recentMs, [next]: [] } };
 }

@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { realClock } from "../../../base/io/real.ts";
+import { expiredPauseText } from "../../../model/volume/standby-protocol.ts";
 import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { VolumeSnapshot } from "./snapshot.ts";
@@ -137,6 +138,26 @@ describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
     const methods = [];
     for (const ms of [100, 2_000, 2_000, 300, 300, 3_000, 3_000]) methods.push(await refresh(ms));
     expect(methods).toEqual(["clone", "clone", "clone", "patch", "patch", "patch", "clone"]);
+  });
+
+  test("stops cloning after a pause has reached its limit, also in the next process", async () => {
+    const [pause, times] = [new AbortController(), [0, 0, 0, 1_000]];
+    let monotonic = (): number => 0;
+    const volume = createVolume({ canClone: true, clock: { ...realClock, monotonic: () => monotonic() } });
+    volume.change(setUp);
+    await volume.stage();
+    volume.change("echo busy >>large");
+    // The capture reads the clock twice for its listing, and then before and after the copy.
+    monotonic = () => {
+      if (times.length === 2) pause.abort(new Error(expiredPauseText));
+      return times.shift() ?? 0;
+    };
+    await expect(volume.snapshot.capture(volume.paths, pause.signal)).rejects.toThrow();
+    const next = new VolumeSnapshot(realClock);
+    next.setState(structuredClone(volume.snapshot.getState()));
+    await next.capture(volume.paths, signal);
+    await next.releaseBusyFiles(volume.paths.snapshot, signal);
+    expect(describeTree(volume.paths.snapshot)).toBe(describeTree(volume.paths.volume));
   });
 
   test("does not compare the whole volume during the pause", async () => {

@@ -1,5 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import type { Clock } from "../../../base/clock.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { expiredPauseText } from "../../../model/volume/standby-protocol.ts";
 import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
 import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { PathList } from "../../io/volumes/path-list.ts";
@@ -7,7 +9,7 @@ import { type ChangeOptions, compareVersions, settleVolume } from "../../io/volu
 import { mirrorLocally } from "../../io/volumes/transfer/rsync.ts";
 import { VersionSet } from "../../io/volumes/version-set.ts";
 import { ChangedEntries, copyEntries, runOnFiles, tryClone } from "./copy-entries.ts";
-import { type CopyMethod, CopyMethodChooser } from "./copy-method.ts";
+import { type CopyMethod, chooseMethod, initialChoice, type MethodChoice } from "./copy-method.ts";
 import type { SnapshotPaths } from "./patch-files.ts";
 
 export interface Scan extends Awaited<ReturnType<typeof compareVersions>> {
@@ -26,6 +28,7 @@ export interface SnapshotState {
   readonly copiedVersions: Int32Array;
   readonly needsFullComparison: boolean;
   readonly canClone: boolean;
+  readonly choice?: MethodChoice;
 }
 
 /** rsync's comparison of a whole volume lists both directories, and reads the attributes of each entry. */
@@ -46,7 +49,7 @@ export class VolumeSnapshot {
   /** Set after a failure that may have left any part of the snapshot outdated. */
   #needsFullComparison = false;
   #canClone = false;
-  readonly #chooser = new CopyMethodChooser();
+  #choice = initialChoice;
   /** The files that the last capture has cloned. The next refresh clones them again, even if they do not change. */
   #busyClones = new PathList();
 
@@ -58,10 +61,16 @@ export class VolumeSnapshot {
 
   getState(): SnapshotState {
     const copiedVersions = this.#copiedVersions.encode();
-    return { copiedVersions, needsFullComparison: this.#needsFullComparison, canClone: this.#canClone };
+    return {
+      copiedVersions,
+      needsFullComparison: this.#needsFullComparison,
+      canClone: this.#canClone,
+      choice: this.#choice,
+    };
   }
 
-  setState({ copiedVersions, needsFullComparison, canClone }: SnapshotState): void {
+  setState({ copiedVersions, needsFullComparison, canClone, choice = initialChoice }: SnapshotState): void {
+    this.#choice = choice;
     this.#copiedVersions = VersionSet.decode(copiedVersions);
     this.#needsFullComparison = needsFullComparison;
     this.#canClone = canClone;
@@ -92,7 +101,8 @@ export class VolumeSnapshot {
     const startedAt = this.#clock.monotonic();
     const isCopied = await copyEntries(paths, entries, options);
     const copyMs = this.#clock.monotonic() - startedAt;
-    if (this.#canClone && entries === all) this.#chooser.record(copyMs, all.largeBytes);
+    if (this.#canClone && entries === all)
+      this.#choice = chooseMethod(this.#choice, { ms: copyMs, bytes: all.largeBytes });
     // A busy file may fail, because the capture copies it anyway.
     if (!isCopied && (entries === settled || !(await copyEntries(paths, settled, options)))) {
       this.#needsFullComparison = true;
@@ -113,9 +123,10 @@ export class VolumeSnapshot {
     const { busy, hasHoles, listing } = scan;
     const startedAt = this.#clock.monotonic();
     const isCopied = await this.#copyForCapture(paths, scan, signal).finally(() => {
-      // A pause that has reached its limit counts too.
-      if (this.#getMethod() === "clone" && busy.largeBytes > 0)
-        this.#chooser.record(this.#clock.monotonic() - startedAt, busy.largeBytes);
+      if (this.#getMethod() !== "clone" || busy.largeBytes === 0) return;
+      const hasExpired = signal.aborted && getErrorMessage(signal.reason).includes(expiredPauseText);
+      const ms = this.#clock.monotonic() - startedAt;
+      this.#choice = chooseMethod(this.#choice, { ms, bytes: busy.largeBytes, hasExpired });
     });
     if (!isCopied) await mirrorLocally(paths.volume, paths.snapshot, { isFinal: true, hasHoles, signal });
     this.#needsFullComparison = false;
@@ -168,7 +179,7 @@ export class VolumeSnapshot {
   }
 
   #getMethod(): CopyMethod {
-    return this.#canClone ? this.#chooser.method : "patch";
+    return this.#canClone ? this.#choice.method : "patch";
   }
 
   /** Returns the error if a file could not be read. */
