@@ -168,13 +168,18 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
     const [data, { Copy }] = [world.path("w1", "db_data"), await untilStatus(() => true)];
     fs.renameSync(data, `${data}.away`);
     fs.mkdirSync(data);
-    expect(await refresh()).toMatchObject({
+    await refresh();
+    expect(await untilStatus(({ Error: error }) => error !== undefined)).toMatchObject({
       Error: expect.stringContaining("volume db_data is now empty"),
       Copy: { CapturedAt: Copy?.CapturedAt },
     });
     expect((await cli("service", "failover", "--dry-run", "db")).stderr).toContain("volume db_data is now empty");
     fs.rmdirSync(data);
     fs.renameSync(`${data}.away`, data);
+    await refresh();
+    await untilStatus((status) => status.Copy?.ID !== Copy?.ID);
+    const removal = await cli("volume", "rm", `skein-standby-${Copy?.ID}`, "--node", "w2");
+    expect(removal.exitCode, removal.stderr).toBe(0);
   });
 
   test("does not move an emptied volume, because the standby copy would be deleted afterwards", async () => {
