@@ -288,6 +288,6 @@ export function describeEmptiedVolume(
   const restore = `skein service failover ${service.spec.Name}${formatSlotFlag(service, copy.slot)} --copy ${copy.id}`;
   const discard = isKeptForUser(copy)
     ? `run "skein volume rm ${getStorageName(copy.id)} --node ${getNodeName(view, copy.to)}"`
-    : "remove the label skein.standby";
+    : "remove all skein.standby labels, and then add them again";
   return `volume ${name} is now empty on ${getNodeName(view, from)}, but its standby copy has files: to get them back, run "${restore}"; to discard them, ${discard}`;
 }
