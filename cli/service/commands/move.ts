@@ -104,7 +104,7 @@ function describeProgress({ State, From, To, Progress }: ServiceMove, percentSte
   const estimate =
     ExpectedCopyMs === undefined
       ? ""
-      : `; expected downtime: ${formatSeconds(ExpectedCopyMs)} plus a restart${worstCase}`;
+      : `; expected downtime: ${formatSeconds(ExpectedCopyMs)}${worstCase} plus a restart`;
   if (State === "switching") return `Stopping the task and copying the last changes${estimate}`;
   if (Pass === 0) return `Preparing ${To} to receive ${formatBytes(Size)} and pulling the image`;
   const fraction = PassSize === 0 ? 1 : Math.min(1, PassDone / PassSize);

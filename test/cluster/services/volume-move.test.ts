@@ -308,7 +308,7 @@ describe.runIf(hasMountNamespaces)("volume moves", () => {
       /expected downtime.*/.exec((await cli("service", "move", "--detach", "tables")).stdout),
     );
     await cli("service", "move", "--cancel", "tables");
-    expect(line[0]).toMatch(/: \d+\.\ds plus a restart \(about 10m\w* if the shutdown changes all files\)$/);
+    expect(line[0]).toMatch(/: \d+\.\ds \(about 10m\w* if the shutdown changes all files\) plus a restart$/);
   });
 
   test("restarts the task on the source node when the move is canceled after the task has stopped", async () => {

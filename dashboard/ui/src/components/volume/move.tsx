@@ -168,6 +168,6 @@ function describeProgress({ State, From, To, Progress }: ServiceMove): string {
   const estimate =
     ExpectedCopyMs === undefined
       ? ""
-      : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)} plus the time to restart the task${worstCase}.`;
+      : ` The expected downtime is ${formatSeconds(ExpectedCopyMs)}${worstCase} plus the time to restart the task.`;
   return `Pass ${Pass}: ${formatBytes(Math.min(PassDone, PassSize))} of ${formatBytes(PassSize)} copied.${estimate}`;
 }
