@@ -85,6 +85,8 @@ describe.runIf(hasMountNamespaces)("standby copies that nodes report", () => {
     const { engine, node } = world.node("w2");
     const untilReported = (description, check) =>
       until(description, async () => [...node.presumedLeader().manager.view().volumesNamed("db_data")].some(check));
+    // If the leader knows of no data before the switch, it asks the user to confirm the restored files.
+    await untilReported("the report of the current data", ({ content }) => content === "data");
     const { install } = StandbyTarget.prototype;
     vi.spyOn(StandbyTarget.prototype, "install").mockImplementationOnce(async function (this: StandbyTarget, ...args) {
       await install.apply(this, args);
