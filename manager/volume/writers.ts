@@ -188,6 +188,11 @@ function isShared(view: View, spec: ServiceSpec, mount: Mount, other: ServiceSpe
   const overlaps = (path: string): boolean =>
     (path.startsWith(own) || own.startsWith(path)) && !/\{\{.*\.Service/s.test(path);
   if (!listWrittenMountsOf(other, mount.Source).some((each) => overlaps(getMountPath(each)))) return false;
+  return mayShareNode(view, spec, other);
+}
+
+/** Whether any node satisfies the placement constraints of both services. */
+export function mayShareNode(view: View, spec: ServiceSpec, other: ServiceSpec): boolean {
   const constraints = [spec, other].flatMap(({ TaskTemplate }) => getConstraints(TaskTemplate));
   return [...view.nodes()].some((node) => satisfiesConstraints(constraints, node));
 }

@@ -6,8 +6,8 @@ import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { sampleVolumeUsers, type VolumeRole } from "../../../model/volume/roles.ts";
-import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { listWritableSources } from "../../volume/sidecars.ts";
+import { mayShareNode } from "../../volume/writers.ts";
 
 /** More services than this get one warning together, instead of one warning each. */
 const namedServicesMax = 3;
@@ -53,12 +53,6 @@ function findSharers(
       if (sharers.length > namedServicesMax) return sharers;
     }
   return sharers;
-}
-
-function mayShareNode(view: View, ...specs: readonly ServiceSpec[]): boolean {
-  const constraints = specs.flatMap(({ TaskTemplate }) => getConstraints(TaskTemplate));
-  for (const node of view.nodes()) if (satisfiesConstraints(constraints, node)) return true;
-  return false;
 }
 
 function summarize(sharers: readonly Sharer[]): readonly Sharer[] {

@@ -12,9 +12,9 @@ interface EvictionLimits {
 }
 
 /**
- * Selects the archives to delete: expired archives, archives of removed previews, and as many more as the budget
- * requires. The stack that uses the most space loses the oldest archive of its largest service, so a crash loop cannot
- * displace other logs.
+ * Selects the archives to delete: expired archives, archives of removed previews, and further archives until the rest
+ * fits the size limit. The stack that uses the most space loses the oldest archive of its largest service, so a crash
+ * loop cannot displace other logs.
  */
 export function selectEvictions(
   archives: readonly StoredArchive[],
