@@ -49,6 +49,7 @@ const forLong: readonly Name[] = [
   "sqlite",
   "xfs",
   "btrfs",
+  "filefrag",
 ];
 
 const isLong = process.argv.includes("long");

@@ -24,8 +24,8 @@ export function formatControlFile({ version, architecture, installedKb, maintain
     // targets need the SSH client.
     "Suggests: wireguard-tools, wireguard-go, openssh-client",
     // Volume backups use restic. It is a recommendation and not a dependency, because Debian 11 has no suitable restic
-    // version.
-    "Recommends: restic (>= 0.14)",
+    // version. Standby copies on XFS and btrfs use filefrag from e2fsprogs to predict their pauses.
+    "Recommends: restic (>= 0.14), e2fsprogs",
     "Section: admin",
     "Priority: optional",
     "Description: Docker Swarm mode, rebuilt",

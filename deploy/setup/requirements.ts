@@ -138,6 +138,7 @@ export const requirements = {
   sqlite: defineRequirement("sqlite3", "database tests", ["sqlite3", "sqlite", "sqlite", "sqlite"]),
   xfs: defineRequirement("mkfs.xfs", "standby tests", ["xfsprogs", "xfsprogs", "xfsprogs", "xfsprogs"]),
   btrfs: defineRequirement("mkfs.btrfs", "standby tests", ["btrfs-progs", "btrfs-progs", "btrfs-progs", "btrfs-progs"]),
+  filefrag: defineRequirement("filefrag", "standby tests", ["e2fsprogs", "e2fsprogs", "e2fsprogs", "e2fsprogs-extra"]),
   age: defineRequirement("age", "backup tests", ["age", "age", "age", "age"]),
   qemu: defineRequirement("qemu-system-x86_64", "the power failure test", [
     "qemu-system-x86",

@@ -1,5 +1,4 @@
-import { rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { Readable } from "node:stream";
 import { assertPresent } from "../../../base/assert.ts";
 import type { ListedEntry } from "../../io/volumes/file-list.ts";
@@ -92,26 +91,6 @@ async function copyFiles(
   const isCopied = await runOnFiles(snapshot, enterVolume(volume, "ro", ["xargs", "--null", ...copy]), files, signal);
   if (!isCopied) await invalidateFiles(snapshot, Readable.from(files));
   return isCopied;
-}
-
-/** Tries to clone the first of the files. The type of the file system does not show whether reflinks are enabled. */
-export async function tryClone(
-  { volume, snapshot }: SnapshotPaths,
-  files: PathList,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const [first] = files;
-  if (first === undefined) return false;
-  const sample = new PathList();
-  sample.add(first);
-  // No volume's name starts with a dot.
-  const probe = join(dirname(snapshot), ".clone");
-  const clone = ["cp", "--reflink=always", "--no-dereference", "--remove-destination", "--", "{}", probe];
-  try {
-    return await runOnFiles(snapshot, enterVolume(volume, "ro", ["xargs", "--null", "-I{}", ...clone]), sample, signal);
-  } finally {
-    await rm(probe, { force: true });
-  }
 }
 
 /** Passes the paths to the command's standard input. Returns false if the command fails. */

@@ -14,7 +14,7 @@ import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { StandbySource } from "./source.ts";
 import { StandbyTarget } from "./target.ts";
 
-type HandlerHost = Pick<FeatureHost, "engine" | "channels" | "clock" | "isRestoringVolume" | "pullImage">;
+type HandlerHost = Pick<FeatureHost, "engine" | "channels" | "clock" | "isRestoringVolume" | "pullImage" | "log">;
 
 /** A node uses either `source` or `target`. */
 interface StandbyState {

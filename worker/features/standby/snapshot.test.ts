@@ -33,10 +33,14 @@ function describeTree(cwd: string): string {
   return execFileSync("sh", ["-c", script], { cwd, encoding: "utf8" });
 }
 
+function createProbe(canClone: boolean, cloneMs = 0) {
+  return { canClone: async () => canClone, estimateMs: async () => cloneMs };
+}
+
 describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
   afterEach(() => void vi.restoreAllMocks());
 
-  function createVolume({ canClone = false, clock = realClock } = {}) {
+  function createVolume({ canClone = false, cloneMs = 0, clock = realClock } = {}) {
     const root = fs.mkdtempSync(`${tmpdir()}/skein-snapshot-`);
     onTestFinished(() => fs.rmSync(root, { recursive: true }));
     const paths = { volume: `${root}/volume` as VolumeDirectory, snapshot: `${root}/snapshot` as VolumeDirectory };
@@ -44,13 +48,13 @@ describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
     // Makes all entries count as settled.
     vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 60_000);
     // Without reflinks, cp copies the files instead.
-    const snapshot = new VolumeSnapshot(clock, async () => canClone);
+    const snapshot = new VolumeSnapshot(clock, createProbe(canClone, cloneMs));
     return {
       paths,
       snapshot,
       change: (script: string) => execFileSync("sh", ["-ec", script], { cwd: paths.volume }),
-      stage: async () =>
-        await snapshot.stage(paths, await snapshot.scan(paths.volume, signal), { isRehearsal: true, signal }),
+      stage: async (maxPauseMs = 60_000) =>
+        await snapshot.stage(paths, await snapshot.scan(paths.volume, signal), { maxPauseMs, signal }),
       async expectExactCapture(kind: "capture" | "captureLive" = "capture"): Promise<void> {
         await snapshot[kind](paths, signal);
         expect(describeTree(paths.snapshot)).toBe(describeTree(paths.volume));
@@ -85,7 +89,7 @@ describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
     const path = `${volume.paths.snapshot}/table`;
     const describeFile = () => [fs.statSync(path).ino, fs.statSync(path).birthtimeMs];
     const before = describeFile();
-    for (const snapshot of [volume.snapshot, new VolumeSnapshot(realClock)]) {
+    for (const snapshot of [volume.snapshot, new VolumeSnapshot(realClock, createProbe(false))]) {
       volume.change("head -c 9 /dev/urandom | dd of=table conv=notrunc status=none; echo new >>table");
       await snapshot.capture(volume.paths, signal);
       await snapshot.releaseBusyFiles(volume.paths.snapshot, signal);
@@ -153,11 +157,38 @@ describe.runIf(hasMountNamespaces)("a volume snapshot", () => {
       return times.shift() ?? 0;
     };
     await expect(volume.snapshot.capture(volume.paths, pause.signal)).rejects.toThrow();
-    const next = new VolumeSnapshot(realClock);
+    const next = new VolumeSnapshot(realClock, createProbe(false));
     next.setState(structuredClone(volume.snapshot.getState()));
+    await next.stage(volume.paths, await next.scan(volume.paths.volume, signal), { maxPauseMs: 1_000, signal });
+    volume.change("echo busy >>large");
     await next.capture(volume.paths, signal);
     await next.releaseBusyFiles(volume.paths.snapshot, signal);
     expect(describeTree(volume.paths.snapshot)).toBe(describeTree(volume.paths.volume));
+  });
+
+  test("includes the clones in the expected pause, although it cannot rehearse them", async () => {
+    const volume = createVolume({ canClone: true, cloneMs: 200, clock: { monotonic: () => 0 } });
+    volume.change(setUp);
+    expect(await volume.stage(100)).toBe(200);
+  });
+
+  test("rehearses a patch instead of a clone that would exceed the limit", async () => {
+    const volume = createVolume({ canClone: true, cloneMs: 9_000, clock: { monotonic: () => 0 } });
+    volume.change(setUp);
+    vi.spyOn(realClock, "now").mockReturnValue(0); // All files are busy.
+    expect(await volume.stage(5_000)).toBe(0);
+    expect(describeTree(volume.paths.snapshot)).toBe(describeTree(volume.paths.volume));
+  });
+
+  test("deletes the outdated clones of busy files before the pause", async () => {
+    const volume = createVolume({ canClone: true });
+    volume.change(setUp);
+    await volume.stage();
+    vi.spyOn(realClock, "now").mockReturnValue(0); // All files are busy.
+    volume.change("echo busy >>large");
+    await volume.stage();
+    expect(fs.existsSync(`${volume.paths.snapshot}/large`)).toBe(false);
+    await volume.expectExactCapture();
   });
 
   test("does not compare the whole volume during the pause", async () => {

@@ -3,13 +3,21 @@ import type { Clock } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { expiredPauseText } from "../../../model/volume/standby-protocol.ts";
 import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
-import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
+import { enterVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { PathList } from "../../io/volumes/path-list.ts";
 import { type ChangeOptions, compareVersions, settleVolume } from "../../io/volumes/transfer/pass.ts";
 import { mirrorLocally } from "../../io/volumes/transfer/rsync.ts";
 import { VersionSet } from "../../io/volumes/version-set.ts";
-import { ChangedEntries, copyEntries, runOnFiles, tryClone } from "./copy-entries.ts";
-import { type CopyMethod, chooseMethod, initialChoice, type MethodChoice } from "./copy-method.ts";
+import type { CloneProbe } from "./clone-probe.ts";
+import { ChangedEntries, copyEntries, runOnFiles } from "./copy-entries.ts";
+import {
+  type CopyMethod,
+  chooseMethod,
+  type Forecast,
+  initialChoice,
+  type MethodChoice,
+  recordDuration,
+} from "./copy-method.ts";
 import type { SnapshotPaths } from "./patch-files.ts";
 
 export interface Scan extends Awaited<ReturnType<typeof compareVersions>> {
@@ -43,7 +51,7 @@ const listingsPerComparison = 3;
  */
 export class VolumeSnapshot {
   readonly #clock: Pick<Clock, "monotonic">;
-  readonly #probe: typeof tryClone;
+  readonly #probe: Pick<CloneProbe, "canClone" | "estimateMs">;
   /** The versions of the volume's entries that the snapshot is known to have. */
   #copiedVersions = new VersionSet();
   /** Set after a failure that may have left any part of the snapshot outdated. */
@@ -53,8 +61,7 @@ export class VolumeSnapshot {
   /** The files that the last capture has cloned. The next refresh clones them again, even if they do not change. */
   #busyClones = new PathList();
 
-  /** Only tests set `probe`. */
-  constructor(clock: Pick<Clock, "monotonic">, probe = tryClone) {
+  constructor(clock: Pick<Clock, "monotonic">, probe: Pick<CloneProbe, "canClone" | "estimateMs">) {
     this.#probe = probe;
     this.#clock = clock;
   }
@@ -82,38 +89,69 @@ export class VolumeSnapshot {
   }
 
   /**
-   * Copies the settled entries of a scan while the task runs. A rehearsal copies the busy entries too, as a capture would.
-   * Returns how long a capture with the same changes would take.
+   * Copies the settled entries of a scan while the task runs. With `maxPauseMs`, also rehearses the capture of the busy
+   * entries. Returns how long a capture with the same changes would take.
    */
   async stage(
     paths: SnapshotPaths,
     scan: Scan,
-    { isRehearsal, signal }: { readonly isRehearsal: boolean; readonly signal: AbortSignal },
+    { maxPauseMs, signal }: { readonly maxPauseMs: number | undefined; readonly signal: AbortSignal },
   ): Promise<number> {
     const { settled, busy, hasHardLinks, listingMs } = scan;
     await mkdir(paths.snapshot, { recursive: true });
     this.#copiedVersions = scan.unchangedVersions;
     const all = ChangedEntries.join(settled, busy);
-    this.#canClone ||= await this.#probe(paths, all.largeFiles, signal);
+    const forecast = {
+      expectedCloneMs: await this.#estimateClones(paths, scan, all, signal),
+      bytes: all.largeBytes,
+      maxPauseMs: maxPauseMs ?? Number.POSITIVE_INFINITY,
+    };
+    this.#chooseMethod(forecast);
     const options = { method: this.#getMethod(), signal };
     // A clone blocks the writes to its file, so a rehearsal with clones would be a pause itself.
-    const entries = isRehearsal && options.method === "patch" ? all : settled;
+    const entries = maxPauseMs !== undefined && options.method === "patch" ? all : settled;
     const startedAt = this.#clock.monotonic();
     const isCopied = await copyEntries(paths, entries, options);
     const copyMs = this.#clock.monotonic() - startedAt;
-    if (this.#canClone && entries === all)
-      this.#choice = chooseMethod(this.#choice, { ms: copyMs, bytes: all.largeBytes });
+    if (this.#canClone && entries === all && all.largeBytes > 0) {
+      this.#choice = recordDuration(this.#choice, copyMs);
+      this.#chooseMethod(forecast);
+    }
     // A busy file may fail, because the capture copies it anyway.
     if (!isCopied && (entries === settled || !(await copyEntries(paths, settled, options)))) {
       this.#needsFullComparison = true;
       await this.#mirrorLive(paths, scan, signal);
     }
     this.#copiedVersions = scan.versions;
-    // After a change of the method, the rehearsal says nothing about the capture.
-    return (
-      (options.method === this.#getMethod() ? copyMs : 0) +
-      listingMs * (this.#needsFullComparison || hasHardLinks ? 1 + listingsPerComparison : 1)
-    );
+    if (maxPauseMs === undefined) return 0;
+    const comparisonMs = listingMs * (this.#needsFullComparison || hasHardLinks ? 1 + listingsPerComparison : 1);
+    if (this.#getMethod() === "patch") return comparisonMs + copyMs;
+    const cloneMs = Math.max(forecast.expectedCloneMs, options.method === "clone" ? copyMs : 0);
+    return comparisonMs + cloneMs + (await this.#prepareClones(paths, scan, signal));
+  }
+
+  /** Returns how long it would take to clone the changed large files, or 0 if that is unknown. */
+  async #estimateClones(paths: SnapshotPaths, scan: Scan, all: ChangedEntries, signal: AbortSignal): Promise<number> {
+    if (all.largeBytes === 0) return 0;
+    // Cloning a large busy file as a test would block the task.
+    const sample = [scan.settled.largeFiles, all.smallFiles].find((files) => !files.isEmpty) ?? all.largeFiles;
+    this.#canClone ||= await this.#probe.canClone(paths, sample, signal);
+    return this.#canClone ? await this.#probe.estimateMs(paths, all.largeFiles, signal) : 0;
+  }
+
+  #chooseMethod(forecast: Forecast): void {
+    // Without large files, both methods do the same.
+    if (this.#canClone && forecast.bytes > 0) this.#choice = chooseMethod(this.#choice, forecast);
+  }
+
+  /** Does the parts of a clone that do not block the task. Returns the duration of the flush, which a clone repeats. */
+  async #prepareClones(paths: SnapshotPaths, { busy, hasHardLinks }: Scan, signal: AbortSignal): Promise<number> {
+    if (busy.largeFiles.isEmpty) return 0;
+    if (!hasHardLinks) await deleteFiles(paths.snapshot, busy.largeFiles, signal);
+    const startedAt = this.#clock.monotonic();
+    const flush = enterVolume(paths.volume, "ro", ["xargs", "--null", "sync", "--data", "--"]);
+    await runOnFiles(paths.snapshot, flush, busy.largeFiles, signal);
+    return this.#clock.monotonic() - startedAt;
   }
 
   /** Makes the snapshot an exact copy. Nothing may write to the volume during this call. */
@@ -126,7 +164,7 @@ export class VolumeSnapshot {
       if (this.#getMethod() !== "clone" || busy.largeBytes === 0) return;
       const hasExpired = signal.aborted && getErrorMessage(signal.reason).includes(expiredPauseText);
       const ms = this.#clock.monotonic() - startedAt;
-      this.#choice = chooseMethod(this.#choice, { ms, bytes: busy.largeBytes, hasExpired });
+      this.#choice = recordDuration(this.#choice, ms, { hasExpired });
     });
     if (!isCopied) await mirrorLocally(paths.volume, paths.snapshot, { isFinal: true, hasHoles, signal });
     this.#needsFullComparison = false;
@@ -161,8 +199,7 @@ export class VolumeSnapshot {
   async releaseBusyFiles(snapshot: VolumeDirectory, signal: AbortSignal): Promise<void> {
     const files = this.#busyClones;
     this.#busyClones = new PathList();
-    // A file that cannot be deleted is harmless, because the next refresh replaces it.
-    if (!files.isEmpty) await runOnFiles(snapshot, ["xargs", "--null", "rm", "--force", "--"], files, signal);
+    await deleteFiles(snapshot, files, signal);
   }
 
   /** Returns false if only a comparison of the whole volume can complete the snapshot. */
@@ -195,4 +232,9 @@ export class VolumeSnapshot {
     );
     return { ...result, settled, busy, listingMs: this.#clock.monotonic() - startedAt };
   }
+}
+
+/** A file that cannot be deleted is harmless, because the next capture replaces it. */
+async function deleteFiles(snapshot: VolumeDirectory, files: PathList, signal: AbortSignal): Promise<void> {
+  if (!files.isEmpty) await runOnFiles(snapshot, ["xargs", "--null", "rm", "--force", "--"], files, signal);
 }

@@ -36,7 +36,7 @@ async function createSource(states: readonly (typeof healthy)[]) {
     return toContainerStatus({ Id, Name: "db", Config: {}, State: { Running: true, Health } });
   });
   const store = { paused: new Set<string>(), save: async () => undefined };
-  const host = { engine, clock: { monotonic: () => minutes * 60_000 }, isRestoringVolume: () => false };
+  const host = { engine, clock: { monotonic: () => minutes * 60_000 }, isRestoringVolume: () => false, log: vi.fn() };
   const restart = () => new StandbySource(host, new PauseLeases(engine, store, { purpose: "", limitHint: "" }));
   return { engine, root, store, passMinute: () => minutes++, source: restart(), restart };
 }

@@ -19,13 +19,14 @@ import { advanceRefreshCounts } from "../../io/volumes/refresh-counts.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
 import { VersionSet } from "../../io/volumes/version-set.ts";
 import { label } from "../../naming.ts";
+import { CloneProbe } from "./clone-probe.ts";
 import type { SnapshotPaths } from "./patch-files.ts";
 import { saveVersions, takeVersions } from "./saved-versions.ts";
 import { type CapturedListing, type Scan, VolumeSnapshot } from "./snapshot.ts";
 import { createStorage, findStorage, isDiskFullError, requireSpace, requireStorage } from "./storage.ts";
 
 type Operation<Kind> = StandbyOperation & { readonly kind: Kind };
-type SourceHost = Pick<FeatureHost, "engine" | "channels" | "clock" | "isRestoringVolume">;
+type SourceHost = Pick<FeatureHost, "engine" | "channels" | "clock" | "isRestoringVolume" | "log">;
 
 /** The content of the snapshot after a successful capture. */
 interface Capture {
@@ -44,6 +45,7 @@ const maxRehearsals = 3;
 export class StandbySource {
   readonly #host: SourceHost;
   readonly #leases: PauseLeases;
+  readonly #probe: CloneProbe;
   readonly #snapshots = new Map<string, VolumeSnapshot>();
   #capture: Capture | undefined;
   /** Set once this process has used the storage. */
@@ -54,6 +56,7 @@ export class StandbySource {
   constructor(host: SourceHost, leases: PauseLeases) {
     this.#host = host;
     this.#leases = leases;
+    this.#probe = new CloneProbe(host.clock, host.log);
   }
 
   async stage(operation: Operation<"stage">, signal: AbortSignal): Promise<StageReport> {
@@ -127,7 +130,7 @@ export class StandbySource {
       for (const paths of volumes) {
         const snapshot = this.#getSnapshot(paths.name);
         const scan = round === 1 ? paths.scan : await snapshot.scan(paths.volume, signal);
-        pauseMs += await snapshot.stage(paths, scan, { isRehearsal: maxPauseMs !== undefined, signal });
+        pauseMs += await snapshot.stage(paths, scan, { maxPauseMs, signal });
       }
       if (maxPauseMs === undefined) return 0;
       // The first rehearsal may have copied new files, in which case the task has had time to change many others.
@@ -272,7 +275,7 @@ export class StandbySource {
   }
 
   #getSnapshot(name: string): VolumeSnapshot {
-    const snapshot = this.#snapshots.get(name) ?? new VolumeSnapshot(this.#host.clock);
+    const snapshot = this.#snapshots.get(name) ?? new VolumeSnapshot(this.#host.clock, this.#probe);
     this.#snapshots.set(name, snapshot);
     return snapshot;
   }
