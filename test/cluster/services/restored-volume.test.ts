@@ -41,8 +41,8 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
     return stdout + stderr;
   };
   const file = (name: string, node = "w1"): string => world.path(node, `${name}_data`, "base", `${name}.rows`);
-  const write = async (name: string, rows: string): Promise<void> => {
-    writeFileSync(file(name), rows);
+  const write = async (name: string, rows: string, node = "w1"): Promise<void> => {
+    writeFileSync(file(name, node), rows);
     await until("a copy", async () => (await refresh(name)).error === undefined);
   };
   const readCopies = (name: string): readonly string[] =>
@@ -218,6 +218,24 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
     const kept = listRows(name).find(({ wipedVolumes }) => wipedVolumes !== undefined);
     expect(kept?.capturedAt).toBe(capturedAt);
     expect(readCopies(name)).toContain("orders");
+  });
+
+  test("keeps another copy when a database is wiped again after a switch to its kept copy", async () => {
+    await create("twice");
+    for (const [node, other, rows] of [
+      ["w1", "w2", "before the first wipe"],
+      ["w2", "w1", "between the wipes"],
+    ] as const) {
+      await write("twice", rows, node);
+      const { id } = await untilAttempted("twice");
+      const base = world.path(node, "twice_data", "base");
+      rmSync(base, { recursive: true });
+      mkdirSync(base);
+      await write("twice", "reinitialized", node);
+      expect(listAlerts("twice")).toMatchObject([{ command: `skein service failover twice --copy ${id}` }]);
+      await run(`service failover twice --yes --copy ${id}`);
+      expect(readFileSync(file("twice", other), "utf8")).toBe(rows);
+    }
   });
 
   test("raises no alert when a database creates the file of a table again", async () => {
