@@ -18,8 +18,9 @@ export function getOwner(labels: Labels): string {
 /** A label can be long, and must not cause a key for each of its characters. */
 const keyLengthMax = 64;
 
+/** Ignores case, as the names of the stack's objects do. */
 export function toOuterStackKey(stack: string): string {
-  return stack.slice(0, keyLengthMax);
+  return stack.slice(0, keyLengthMax).toLowerCase();
 }
 
 /** Returns the keys of all stacks in which this stack can be nested. */

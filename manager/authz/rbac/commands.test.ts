@@ -197,6 +197,8 @@ describe("a caller limited to one stack", () => {
       onNetwork("proxy", ["web"]),
       mounted("shop_data", shopLabels),
       mounted(""),
+      // Unlike the names of services, the names of volumes are case-sensitive.
+      mounted("shop_ADMIN_data"),
       mounted("shop_data{{.Task.Slot}}"),
       labelled({ "skein.affinity": "service==db" }),
     ]) {

@@ -24,7 +24,7 @@ export function requireOwnStack(caller: Caller, kind: string, object: NamedObjec
   const stacks = listWritableStacks(caller);
   const stack =
     getStack(kind, object.Labels) || (findStackByPrefix(caller, object.Name) ?? listGrantedStacks(caller)[0] ?? "");
-  if (!stacks.includes(stack) || isNamedAfter(stack, object.Name, all.nestedStacks(stack))) {
+  if (!stacks.includes(stack) || mayUseName(stack, object.Name, all)) {
     requireOwnLabels(caller, kind, object);
     return;
   }
@@ -35,6 +35,12 @@ export function requireOwnStack(caller: Caller, kind: string, object: NamedObjec
     caller,
     `permission to create ${kind} ${object.Name} (names must begin with "${stack}_"): ${fix}`,
   );
+}
+
+/** Names that differ only in case conflict, so a nested stack reserves every spelling of its prefix. */
+function mayUseName(stack: string, name: string, all: View): boolean {
+  const nestedStacks = new Set([...all.nestedStacks(stack)].map((other) => other.toLowerCase()));
+  return hasStackPrefix(name, stack) && isNamedAfter(stack.toLowerCase(), name.toLowerCase(), nestedStacks);
 }
 
 export function requireOwnLabels(caller: Caller, kind: string, { Name, Labels }: NamedObject): void {

@@ -115,6 +115,28 @@ withDocker.each<[string, (name: string) => Promise<Outcome>]>([
   expect(existing.stderr.replaceAll("bank_vault", "bank_other")).toBe(missing.stderr);
 });
 
+withDocker.each([
+  { stack: "shop_admin", prefix: "shop_admin" },
+  { stack: "shop_audit", prefix: "shop_AUDIT" },
+  { stack: "SHOP_Legal", prefix: "shop_legal" },
+])("reserves new names that begin with $prefix once the stack $stack exists", async ({ stack, prefix }) => {
+  const inShop = "-l com.docker.stack.namespace=shop";
+  const createNamed = (name: string): Promise<Outcome> =>
+    asDeployer(`service create -d --no-resolve-image ${inShop} --name ${name} busybox`);
+  expect(await createNamed(`${prefix}_old`)).toMatchObject({ exitCode: 0 });
+  const inOther = `--label com.docker.stack.namespace=${stack}`;
+  await asAdmin(`network create -d overlay ${inOther} ${stack}_default`);
+  for (const { stderr } of [
+    await createNamed(`${prefix}_x`),
+    await asDeployer(`network create -d overlay --label com.docker.stack.namespace=shop ${prefix}_x`),
+    await asDeployer(`secret create ${prefix}_x content`),
+  ])
+    expect(stderr).toContain("this name is reserved");
+  await asAdmin(`service create -d --no-resolve-image ${inOther} --name ${stack}_x busybox`);
+  expect(await asDeployer(`service update -d --env-add A=1 ${prefix}_old`)).toMatchObject({ exitCode: 0 });
+  expect(await asDeployer(`service rm ${prefix}_old`)).toMatchObject({ exitCode: 0 });
+});
+
 withDocker("lists each reason of a denial in the audit log, and merges only equal reasons", async () => {
   const mount = "--mount type=bind,src=/etc,dst=/host";
   for (const flags of [mount, "--cap-add SYS_ADMIN", mount]) await createService(flags);
