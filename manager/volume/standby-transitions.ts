@@ -92,6 +92,8 @@ export function outdateStandbys(draft: StandbyStore, serviceId: ServiceId, slot:
 }
 
 const installFields = ["isInstalling", "isInPlace"] as const;
+/** These fields limit the kept copies of a volume that loses its files in normal use. A restore disproves normal use. */
+const spoolFields = ["emptyAt", "shrunkAt", "wipedOnce"] as const;
 
 function getNextRow(standby: Standby, event: StandbyEvent, now: Instant): Standby | undefined {
   switch (event.kind) {
@@ -114,7 +116,7 @@ function getNextRow(standby: Standby, event: StandbyEvent, now: Instant): Standb
     case "reverted":
       return event.hasCopy ? omit(standby, installFields) : getNextRow(standby, { kind: "commit" }, now);
     case "restore":
-      return { ...omit(standby, ["attemptedAt", "pauseDebtMs", "overrun", "emptyAt"]), restoredAt: now };
+      return { ...omit(standby, ["attemptedAt", "pauseDebtMs", "overrun", ...spoolFields]), restoredAt: now };
     case "report":
       return withReport(standby, event);
     case "removed":

@@ -33,16 +33,24 @@ export function isRuntimeDirectory(path: string): boolean {
   return /^(\/var)?\/run(\/|$)|^\/tmp\/?$/.test(path);
 }
 
+/** A repair can take several attempts, whose copies would have no new data and would use up the second kept copy. */
+const repairMs = 3_600_000;
+
+function wasEmptyWithin({ emptyAt = {} }: Standby, name: string, ms: number, now: Instant): boolean {
+  return Object.hasOwn(emptyAt, name) && now - (emptyAt[name] ?? 0) < ms;
+}
+
 /** Returns the volumes whose files in the standby copy must be kept if the source's volume becomes empty. */
 export function listProtectedVolumes(
-  { filledVolumes = [], emptyAt = {}, restoredAt }: Standby,
+  standby: Standby,
   mounts: readonly { readonly name: string; readonly path: string }[],
   now: Instant,
 ): readonly string[] {
+  const { filledVolumes = [], wipedOnce = [], restoredAt } = standby;
   // A restore keeps the data that it replaces.
   if (restoredAt !== undefined) return [];
   const isSpool = (name: string): boolean =>
-    Object.hasOwn(emptyAt, name) && now - (emptyAt[name] ?? 0) < lastCopyRetentionMs;
+    wasEmptyWithin(standby, name, wipedOnce.includes(name) ? repairMs : lastCopyRetentionMs, now);
   return mounts
     .filter(({ name, path }) => filledVolumes.includes(name) && !isRuntimeDirectory(path) && !isSpool(name))
     .map(({ name }) => name);
@@ -54,6 +62,15 @@ export interface EmptiedEvent {
   readonly names: readonly string[];
   readonly wipedNames?: readonly string[];
   readonly shrunkNames?: readonly string[];
+}
+
+/** Returns `wipedOnce` for the successor of a standby whose copy the event keeps. */
+export function listWipedOnce(standby: Standby, event: EmptiedEvent, now: Instant): readonly string[] {
+  const { names, wipedNames = [], shrunkNames = [] } = event;
+  return [
+    ...(standby.wipedOnce ?? []).filter((name) => !names.includes(name) || shrunkNames.includes(name)),
+    ...wipedNames.filter((name) => !wasEmptyWithin(standby, name, lastCopyRetentionMs, now)),
+  ];
 }
 
 interface Loss {

@@ -50,6 +50,8 @@ export interface Standby {
   readonly shrunkAt?: Instant;
   /** For each volume that has lost all of its files before, the last time that a refresh found it empty. */
   readonly emptyAt?: Readonly<Record<string, Instant>>;
+  /** The volumes in `emptyAt` that were wiped only once. A single wipe does not make a volume a spool. */
+  readonly wipedOnce?: readonly string[];
   /** The start of the last refresh, whether or not it succeeded. */
   readonly attemptedAt?: Instant;
   /** How long the last refresh paused the task. */

@@ -4,6 +4,7 @@ import { getStorageName } from "../../../base/standby-storage.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
+import { listWipedOnce } from "../../../model/volume/emptied-volumes.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import type { Standby } from "../../../model/volume/standby.ts";
 import { getIdParameter, respondNoContent } from "../../api/command-route.ts";
@@ -154,12 +155,14 @@ function noteStandby(
     const { names, shrunkNames = [] } = event;
     const emptyNames = names.filter((name) => !shrunkNames.includes(name));
     const shrunkAt = shrunkNames.length > 0 ? context.now : standby.shrunkAt;
+    const wipedOnce = listWipedOnce(standby, event, context.now);
     createStandby(
       draft,
       {
         ...replica,
         ...markEmpty(standby, emptyNames, context.now),
         ...(shrunkAt !== undefined && { shrunkAt }),
+        ...(wipedOnce.length > 0 && { wipedOnce }),
         wantedSince: context.now,
       },
       context,
