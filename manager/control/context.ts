@@ -14,6 +14,8 @@ export interface Context {
   readonly execute?: (draft: Draft, command: Command, context: Context) => CommandResult;
   /** Set by a compound command while it creates networks one after another. */
   readonly networkAllocations?: NetworkAllocations;
+  /** Replaces the time as the ID of the audit record. Set for a preparation, whose time a planning cycle can have too. */
+  readonly auditId?: string;
   /** The current Raft voters. They are used to reject a demotion that would cause loss of quorum. */
   readonly voters: readonly Voter[];
   /**

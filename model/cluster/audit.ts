@@ -1,7 +1,7 @@
 import type { Meta } from "./meta.ts";
 
 /**
- * The audit log records that the leader produces in one planning cycle. The records are written in the same Raft entry
+ * Audit log records of one planning cycle, which can have several batches. The records are written in the same Raft entry
  * as the changes that they describe. Rejected changes are recorded too.
  */
 export interface AuditBatch {
@@ -36,4 +36,8 @@ export interface AuditedChange {
 export interface DeniedRequest extends Pick<AuditedChange, "by" | "from" | "asked"> {
   readonly reason: string;
   readonly count: number;
+}
+
+export function isRejection({ changes }: AuditBatch): boolean {
+  return changes[0]?.refused !== undefined;
 }

@@ -189,3 +189,11 @@ test("does not let one user's denied requests evict other entries", () => {
   const lines = (name: string): number => audited(harness).filter(({ by }) => by === name).length;
   expect(["alice", "bob", "carol"].map(lines)).toEqual([1, 1, 199]);
 });
+
+test("copies a bounded number of records for each change of a large planning cycle", () => {
+  const harness = new TestLeader();
+  const names = Array.from({ length: 2_500 }, (_, index) => `c${index}`);
+  harness.turn(names.map((Name) => ({ kind: "createConfig", spec: { Name, Labels: {}, Data: "eA==" }, ...author })));
+  expect([...harness.state.auditBatches()].map(({ changes }) => changes.length)).toEqual([1_000, 1_000, 500]);
+  expect(audited(harness).map(({ asked }) => asked)).toEqual(names.map((name) => `config create ${name}`));
+});

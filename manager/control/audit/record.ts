@@ -1,6 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
+import { sum } from "../../../base/collections.ts";
 import { limits } from "../../../base/limit.ts";
-import type { AuditBatch, AuditedChange, DeniedRequest } from "../../../model/cluster/audit.ts";
+import { type AuditBatch, type AuditedChange, type DeniedRequest, isRejection } from "../../../model/cluster/audit.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
@@ -30,7 +31,7 @@ export function recordChange(
   const change = { ...getAuthor(command), ...description, objects: [id, ...getReplacedGrantIds(draft, command)] };
   const isRepeatable = command.kind === "forwardPort" || command.kind === "startSession";
   if (isRepeatable && wasRecordedRecently(draft, change, context.now)) return;
-  const rowId = getAuditRowId(draft, context.now);
+  const rowId = getAuditRowId(draft, context);
   const { changes } = draft.get("audit", rowId) ?? { changes: [] };
   draft.put("audit", { id: rowId, meta: newMeta(context.now), changes: [...changes, change] });
 }
@@ -55,13 +56,17 @@ function wasRecordedRecently(draft: Draft, { by, from, asked, details }: Audited
 
 /**
  * Returns the ID of the audit record for the current planning cycle. The ID is the timestamp, with a suffix if an
- * earlier cycle had the same timestamp.
+ * earlier cycle had the same timestamp, or if the record is full. Each change copies its record, so one record for all
+ * commands of a large deploy would take quadratic time.
  */
-function getAuditRowId(draft: Draft, now: Instant): string {
-  let id = String(now);
-  while (draft.get("audit", id) !== undefined && !draft.touched("audit", id)) id += "+";
-  return id;
+function getAuditRowId(draft: Draft, { now, auditId }: Context): string {
+  for (let id = auditId ?? String(now); ; id += "+") {
+    const row = draft.get("audit", id);
+    if (row === undefined || (row.changes.length < rowChangesMax && draft.touched("audit", id))) return id;
+  }
 }
+
+const rowChangesMax = 1_000;
 
 /**
  * Records a rejected change. Rejections with the same user, command and reason are merged into one record, so that
@@ -150,17 +155,15 @@ export function trimAuditLog(draft: Draft, now: Instant): void {
   const successfulRows = rows.filter((row) => !isRejection(row));
   // Rows are ordered by creation, so iterating in reverse keeps the newest.
   let keptCount = 0;
-  for (const { id, meta, changes } of successfulRows.toReversed()) {
+  // The records of one Raft entry are deleted together.
+  for (const entry of [...Map.groupBy(successfulRows, ({ meta }) => meta.version).values()].reverse()) {
     // Never delete audit records that were written in this planning cycle. They are still needed to determine the
     // author of each event.
-    if (keptCount >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
-    keptCount += changes.length;
+    for (const { id, meta } of entry)
+      if (keptCount >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
+    keptCount += sum(entry.map(({ changes }) => changes.length));
   }
   if (rows.length - successfulRows.length > limits.auditedDenialsMax) trimRejections(draft, rows.filter(isRejection));
-}
-
-function isRejection({ changes }: AuditBatch): boolean {
-  return changes[0]?.refused !== undefined;
 }
 
 function trimRejections(draft: Draft, rejected: readonly AuditBatch[]): void {

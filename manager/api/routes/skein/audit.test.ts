@@ -45,6 +45,12 @@ test("lists entries newest first, with optional time and user filters", async ()
   expect(await endpoint.get("/skein/v1/audit?since=yesterday")).toMatchObject({ status: 400 });
 });
 
+test("lists the batches of one Raft entry newest first", async () => {
+  for (const id of ["a", "b"]) endpoint.manager.put("audit", change(id, 1, {}));
+  const { value } = await endpoint.get("/skein/v1/audit");
+  expect(value).toMatchObject([{ Asked: "secret rm b" }, { Asked: "secret rm a" }]);
+});
+
 test("denies an unauthorized change and records it in the audit log", async () => {
   const { manager } = endpoint;
   const spec = { Name: "key", Labels: {}, Data: "eA==" };

@@ -1,5 +1,5 @@
 import type * as answer from "../../../../model/api/responses.ts";
-import type { AuditBatch, AuditedChange } from "../../../../model/cluster/audit.ts";
+import { type AuditBatch, type AuditedChange, isRejection } from "../../../../model/cluster/audit.ts";
 import { matchesAuthor } from "../../../../model/cluster/oidc.ts";
 import type { ReadBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, readRoute } from "../../call.ts";
@@ -16,7 +16,9 @@ async function getAudit(manager: ReadBackend, { query }: Call): Promise<ApiRespo
   const since = parseTimestamp(query, "since") ?? 0;
   const by = query.get("by") ?? "";
   const batches = [...manager.view().auditBatches()].filter(({ meta }) => meta.updatedAt >= since);
-  const newest = batches.sort((left, right) => right.meta.version - left.meta.version);
+  // One Raft entry can have several batches of successful changes, which are stored in execution order.
+  const ordered = [...batches.filter(isRejection), ...batches.filter((batch) => !isRejection(batch)).reverse()];
+  const newest = ordered.sort((left, right) => right.meta.version - left.meta.version);
   const changes = newest.flatMap((batch) => batch.changes.toReversed().map((change) => convertChange(batch, change)));
   return jsonList(changes, (change) => (by === "" || matchesAuthor(change.By, by) ? change : undefined));
 }
