@@ -131,7 +131,7 @@ export class Table<Row extends { readonly id: string }> {
   }
 }
 
-function toKeyList(keys: ReturnType<IndexKeyGetter<never>>): readonly string[] {
+export function toKeyList(keys: ReturnType<IndexKeyGetter<never>>): readonly string[] {
   if (keys === undefined) return noKeys;
   return typeof keys === "string" ? [keys] : keys;
 }
@@ -188,6 +188,6 @@ function removeFromGroup(groups: Map<string, Set<string>>, key: string): void {
   if (groups.get(group)?.size === 0) groups.delete(group);
 }
 
-function getGroup(key: string): string {
+export function getGroup(key: string): string {
   return key.slice(0, key.indexOf(" "));
 }

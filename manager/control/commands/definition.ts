@@ -25,7 +25,18 @@ export interface CommandDefinition<Input> {
    * a pausable computation. The cluster state does not change during its pauses.
    */
   readonly apply: (draft: Draft, command: Input, context: Context) => CommandResult | Pausable<CommandResult>;
+  /**
+   * The part of `apply` that validates the command, for a validation that can take long. The leader runs it on a frozen
+   * view while it commits other changes. It must not write to `draft`. It returns the result if there is nothing to write.
+   */
+  readonly prepare?: (draft: Draft, command: Input, context: Context) => Pausable<CommandResult | Completion>;
 }
+
+/**
+ * The rest of `apply` after `prepare`. Everything that `prepare` has read is unchanged in `draft`, but time has passed.
+ * A completion must not read the drafts of `prepare` again, except for their changes. It may be called several times.
+ */
+export type Completion = (draft: Draft, context: Context) => CommandResult | Pausable<CommandResult>;
 
 /** Has a definition for every kind of command in the union. */
 export type CommandTable<Union extends { readonly kind: string }> = {

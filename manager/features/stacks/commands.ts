@@ -15,7 +15,7 @@ import type { DeployRequest, RequestOptions } from "./control/request.ts";
 import { restoreService } from "./control/restore-service.ts";
 import { forgetStack, putRevision } from "./control/retention.ts";
 import type { RollbackRequest } from "./control/rollback.ts";
-import { submitRevision } from "./control/submit.ts";
+import { prepareRevision, submitRevision } from "./control/submit.ts";
 import { getDeploy } from "./history.ts";
 
 type StackCommand =
@@ -58,6 +58,7 @@ export const commands: CommandTable<StackCommand> = {
     audit: createAuditRule("deploy"),
     isCompound: true,
     apply: submitRevision,
+    prepare: prepareRevision,
   },
   rollBackStack: {
     routes: [rollbackRoute],
@@ -65,6 +66,7 @@ export const commands: CommandTable<StackCommand> = {
     audit: createAuditRule("rollback"),
     isCompound: true,
     apply: submitRevision,
+    prepare: prepareRevision,
   },
   advanceStack: {
     access,

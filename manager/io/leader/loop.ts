@@ -13,6 +13,8 @@ import { getHostname } from "../../../model/node/description.ts";
 import { type Node, restartingMessage } from "../../../model/node/node.ts";
 import { RaftError } from "../../../raft/io/errors.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
+import type { Context } from "../../control/context.ts";
+import { isPreparable } from "../../control/control.ts";
 import type { ManagerFeature } from "../../features/feature.ts";
 import { encodeEntry } from "../../store/codec.ts";
 import { createDraft, type Draft } from "../../store/draft.ts";
@@ -26,6 +28,7 @@ import { Leases } from "./leases.ts";
 import { Notifier } from "./notifier.ts";
 import { IncrementalPlanner } from "./planning.ts";
 import { type Input, type Outcome, type PlanningCycle, runPlanningCycle } from "./planning-cycle.ts";
+import { type Preparation, Preparer } from "./preparer.ts";
 import { ReconnectGrace } from "./reconnect-grace.ts";
 import { Slowness } from "./slowness.ts";
 import { splitReports } from "./split-reports.ts";
@@ -77,6 +80,7 @@ export class LeaderLoop {
   #reconnectGrace = new ReconnectGrace([], { now: 0, timeoutMs: 0, quietMs: 0, graceMs: 0, timeoutMsMax: 0 });
   readonly #notifier = new Notifier();
   readonly #shutdown = new AbortController();
+  readonly #preparer: Preparer;
   #queue: QueuedInput[] = [];
   #wakeAt: Instant = 0;
   #stallCheckAt = 0;
@@ -86,6 +90,12 @@ export class LeaderLoop {
   constructor(options: LoopOptions) {
     this.#options = options;
     this.#time = this.#createClock(0);
+    this.#preparer = new Preparer({
+      store: options.store,
+      createContext: () => ({ ...this.#createContext(this.now()), auditId: this.#generateId() }),
+      now: () => options.clock.monotonic(),
+      shutdown: this.#shutdown.signal,
+    });
   }
 
   /** Runs until `stop` is called. Rejects on a fatal error. */
@@ -129,7 +139,11 @@ export class LeaderLoop {
 
   /** Resolves when the command is committed. Throws SkeinError, or the signal's reason. */
   submit(command: Command, signal: AbortSignal): Promise<CommandResult> {
-    return this.#enqueue({ kind: "command", command, signal }, signal);
+    const enqueue = (preparation?: Preparation): Promise<CommandResult> =>
+      this.#enqueue({ kind: "command", command, signal, ...(preparation && { preparation }) }, signal);
+    // A preparation must see every write that was acknowledged before the request.
+    if (!this.#isCaughtUp || !isPreparable(command, this.#options)) return enqueue();
+    return this.#preparer.submit({ command, signal, enqueue });
   }
 
   /**
@@ -319,15 +333,8 @@ export class LeaderLoop {
     const { store, log } = this.#options;
     const inputs = dequeuedInputs.map(({ input }) => input);
     const plan = (draft: Draft): Pausable<Instant> => this.#planner.plan(draft, { now, mint: this.#generateId });
-    const context = {
-      now,
-      mint: this.#generateId,
-      voters: getVoters(this.#options.raft.status()),
-      features: this.#options.features,
-      findCertificateProblem,
-    };
     const work = runPlanningCycle(store.state, inputs, {
-      context,
+      context: this.#createContext(now),
       plan,
       quarantine: (error) => {
         for (const message of this.#planner.quarantine(error, now)) log(message, { stack: getStack(error) }, "error");
@@ -446,6 +453,16 @@ export class LeaderLoop {
 
   #push(observation: Observation): void {
     this.#queue.push(createInternalInput(observation));
+  }
+
+  #createContext(now: Instant): Context {
+    return {
+      now,
+      mint: this.#generateId,
+      voters: getVoters(this.#options.raft.status()),
+      features: this.#options.features,
+      findCertificateProblem,
+    };
   }
 
   #createClock(atLeast: Instant): LeaderClock {

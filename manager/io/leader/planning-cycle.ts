@@ -15,11 +15,17 @@ import { type Entry, encodeEntry } from "../../store/codec.ts";
 import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
 import { countJsonBytes, EntrySize } from "../../store/entry-size.ts";
 import type { State } from "../../store/state.ts";
+import type { Preparation } from "./preparer.ts";
 
 /** An input to the leader's planning cycle. */
 export type Input =
   /** If the signal aborts before the command has been applied completely, the command's writes are discarded. */
-  | { readonly kind: "command"; readonly command: Command; readonly signal?: AbortSignal }
+  | {
+      readonly kind: "command";
+      readonly command: Command;
+      readonly signal?: AbortSignal;
+      readonly preparation?: Preparation;
+    }
   | { readonly kind: "observation"; readonly observation: Observation };
 
 /** The result of applying one input. The result takes effect only when the cycle's Raft entry is committed. */
@@ -239,7 +245,10 @@ function* tryApplyInput(
   try {
     const result =
       input.kind === "command"
-        ? yield* stopOnAbort(executePausably(subDraft, input.command, context), input.signal)
+        ? yield* stopOnAbort(
+            executePausably(subDraft, input.command, context, input.preparation?.(draft)),
+            input.signal,
+          )
         : noResult;
     if (input.kind === "observation") observe(subDraft, input.observation, context);
     for (const change of subDraft.changes()) {

@@ -45,7 +45,7 @@ export class Leader {
     this.#writer = this.#writeRepeatedly();
   }
 
-  /** A validation that is paused keeps the event loop responsive, but still holds the write queue. */
+  /** A planning cycle that is paused keeps the event loop responsive, but still holds the write queue. */
   async #writeRepeatedly(): Promise<void> {
     while (this.#isWriting) {
       const [startedAt, step] = [this.#now(), this.#step];

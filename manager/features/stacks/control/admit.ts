@@ -50,20 +50,34 @@ interface Candidate {
   readonly response: StackDeployResponse;
 }
 
-/** Checks a deploy or rollback, and stores it as the stack's next revision. A dry run differs only in that it stores nothing. */
+/** Checks a deploy or rollback, and stores it as the stack's next revision. */
 export function* admit(draft: Draft, proposal: Proposal, actor: Actor): Pausable<Admission> {
+  const store = yield* checkAdmission(draft, proposal, actor);
+  return yield* store(draft, actor);
+}
+
+/** Does not write to `view`. Returns the function that stores the revision. A dry run differs only in that it stores nothing. */
+export function* checkAdmission(
+  view: Draft,
+  proposal: Proposal,
+  checker: Actor,
+): Pausable<(draft: Draft, actor: Actor) => Pausable<Admission>> {
+  const { id: stack, isDryRun, isAutomatic } = proposal;
+  const candidate = yield* prepare(view, proposal, checker);
+  const isIdle = findUnfinishedRevision(view.stack(stack)) === undefined;
+  const isUnchanged = isIdle && isAutomatic !== true && isDeployed(view, candidate, checker);
+  if (!isUnchanged && listServices(candidate.checked.outcome, stack).length > 0)
+    return (draft, actor) => storeCandidate(draft, candidate, actor);
+  return function* (draft, actor) {
+    const response = yield* applyAtOnce(isDryRun ? createDraft(draft) : draft, candidate, actor);
+    return { response: { ...response, Unchanged: isUnchanged } };
+  };
+}
+
+function* storeCandidate(draft: Draft, candidate: Candidate, actor: Actor): Pausable<Admission> {
+  const { proposal, checked, response } = candidate;
   const { id: stack, isDryRun, requestKey } = proposal;
-  const candidate = yield* prepare(draft, proposal, actor);
-  const { checked, response } = candidate;
   const unfinished = findUnfinishedRevision(draft.stack(stack));
-  const isUnchanged = unfinished === undefined && proposal.isAutomatic !== true && isDeployed(draft, candidate, actor);
-  if (isUnchanged || listServices(checked.outcome, stack).length === 0)
-    return {
-      response: {
-        ...(yield* applyAtOnce(isDryRun ? createDraft(draft) : draft, candidate, actor)),
-        Unchanged: isUnchanged,
-      },
-    };
   if (unfinished !== undefined && isSameDeploy(getDeploy(draft, stack, unfinished), candidate)) {
     if (isDryRun === true) return { response };
     const requestKeys = [...(unfinished.requestKeys ?? []), ...(requestKey === undefined ? [] : [requestKey])];

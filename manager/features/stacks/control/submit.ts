@@ -5,9 +5,9 @@ import { isReservation } from "../../../../model/http/reservation.ts";
 import { normalizeTag, resolveStoredTag } from "../../../../model/image/lookup.ts";
 import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
-import { createDraft, type Draft } from "../../../store/draft.ts";
+import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { listDeploys, listServices } from "../history.ts";
-import { admit } from "./admit.ts";
+import { checkAdmission } from "./admit.ts";
 import { advance } from "./advance.ts";
 import type { Proposal } from "./check.ts";
 import { openPreview } from "./preview.ts";
@@ -15,25 +15,42 @@ import { type Actor, type DeployRequest, executeAs, toActor } from "./request.ts
 import { putRevision } from "./retention.ts";
 import { proposeRollback } from "./rollback.ts";
 
+type RevisionCommand = Command & { kind: "deployStack" | "rollBackStack" };
+
 /** Accepts a deploy or rollback, and takes its first steps in the same Raft entry. */
-export function* submitRevision(
+export function* submitRevision(draft: Draft, command: RevisionCommand, context: Context): Pausable<CommandResult> {
+  const prepared = yield* prepareRevision(draft, command, context);
+  return typeof prepared === "function" ? yield* prepared(draft, context) : prepared;
+}
+
+/** Checks a deploy or rollback. Returns the result if there is nothing to store. */
+export function* prepareRevision(
   base: Draft,
-  command: Command & { kind: "deployStack" | "rollBackStack" },
-  context: Context,
-): Pausable<CommandResult> {
+  command: RevisionCommand,
+  checkContext: Context,
+): Pausable<CommandResult | ((draft: Draft, context: Context) => Pausable<CommandResult>)> {
   const { id, requestKey = "" } = command;
-  // A dry run must not create or renew a preview.
-  const draft = command.isDryRun === true ? createDraft(base) : base;
-  const earlier = listDeploys(draft, id).find(({ revision }) => revision.requestKeys?.includes(requestKey));
+  const earlier = listDeploys(base, id).find(({ revision }) => revision.requestKeys?.includes(requestKey));
   if (earlier !== undefined) return { warnings: earlier.plan.response.Warnings, stack: earlier.plan.response };
-  const sender = toActor(command, context);
-  const deploy = command.kind === "deployStack" ? openPreview(draft, command, sender) : undefined;
-  const actor = deploy?.actor ?? sender;
-  const proposal = deploy ? proposeDeploy(draft, deploy.request) : yield* proposeRollback(draft, command, actor);
-  const { response, isPartial } = yield* admit(draft, proposal, actor);
-  if (isPartial !== true && command.isDryRun !== true) tagImages(draft, proposal, actor);
-  const hasMore = response.Revision === undefined ? isPartial === true : yield* advance(draft, id, context);
-  return { warnings: response.Warnings, stack: response, hasMore };
+  // Holds the preview, which a dry run must not create or renew.
+  const opened = createDraft(base);
+  const sender = toActor(command, checkContext);
+  const deploy = command.kind === "deployStack" ? openPreview(opened, command, sender) : undefined;
+  const checker = deploy?.actor ?? sender;
+  const proposal = deploy ? proposeDeploy(opened, deploy.request) : yield* proposeRollback(opened, command, checker);
+  const store = yield* checkAdmission(opened, proposal, checker);
+  if (command.isDryRun === true) {
+    const { response } = yield* store(opened, checker);
+    return { warnings: response.Warnings, stack: response, hasMore: false };
+  }
+  return function* (draft, context) {
+    const actor = { ...checker, context };
+    mergeDraft(draft, opened);
+    const { response, isPartial } = yield* store(draft, actor);
+    if (isPartial !== true) tagImages(draft, proposal, actor);
+    const hasMore = response.Revision === undefined ? isPartial === true : yield* advance(draft, id, context);
+    return { warnings: response.Warnings, stack: response, hasMore };
+  };
 }
 
 /**
