@@ -69,7 +69,9 @@ export async function listVolumeFiles(
       // whenever it creates a container.
       hashed += `${path === "" ? version.split(" ", 2).join() : version}\0`;
       const linkCount = type === "f" ? Math.max(1, Number(links)) : 1;
-      diskBytes += (Number(blocks) * 512) / linkCount;
+      // XFS also counts the blocks that it has reserved for later writes, which a copy does not need.
+      const maxBytes = type === "f" ? Number(size) + maxBlockBytes : Number.POSITIVE_INFINITY;
+      diskBytes += Math.min(Number(blocks) * 512, maxBytes) / linkCount;
       entryCount += 1;
       if (type === "f") bytes += Number(size) / linkCount;
       onEntry?.({
@@ -91,6 +93,7 @@ export async function listVolumeFiles(
   return { fingerprint, bytes: Math.round(bytes), diskBytes: Math.round(diskBytes), entryCount };
 }
 
+const maxBlockBytes = 65_536;
 const maxRecordLength = 65_536;
 
 /** Yields the NUL-terminated records of a stream. */
