@@ -90,6 +90,8 @@ export interface PauseOverrun {
   readonly neededMs: number;
   /** The number of pauses that have reached the limit. An estimate above the limit prevents the pause. */
   readonly failedPauses: number;
+  /** The number of refreshes that an estimate has prevented since the last pause. */
+  readonly skips?: number;
 }
 
 /**

@@ -103,7 +103,7 @@ function shouldRelocate(view: View, service: Service, standby: Standby & { to: N
 }
 
 /**
- * Prefers the node that the replica has just left, and then the node with the fewest standbys. A node that was lost in
+ * Prefers the node that the replica has just left or that has its previous copy, and then the node with the fewest standbys. A node that was lost in
  * a failover comes last, because a switch to it would rename its old copy. A replacement for
  * `previous` is the next node by ID, so that repeated failures try every node.
  */
@@ -126,10 +126,12 @@ function chooseNode(
     .sort((left, right) => (left.id < right.id ? -1 : 1));
   const obstacles = nodes.map(findObstacle);
   const candidates = nodes.filter((_, index) => obstacles[index] === undefined).map(({ id }) => id);
+  const active = findActiveStandby(view, service, source.slot);
   const rank = (id: NodeId): number => {
     if (previous !== undefined) return Number(id < previous);
     if (listOldCopiesToKeep(view, { ...source, to: id }).length > 0) return Number.MAX_SAFE_INTEGER;
     if (service.move?.slot === source.slot && service.move.from === id) return -1;
+    if (active?.from === source.from && active.to === id) return -1;
     return [...view.standbys()].filter(({ to, retiredAt }) => to === id && retiredAt === undefined).length;
   };
   const [to] = candidates.sort((left, right) => rank(left) - rank(right));

@@ -168,6 +168,23 @@ test("postpones each pause that follows a failed pause for longer, until the use
   expect(getRefreshDelayMs({ ...policy, mode: "live" }, { ...standby, pauseDebtMs: 60_000 })).toBe(10_000);
 });
 
+test("repeats a high estimate soon, and later spends at most 2% of the time on estimates", () => {
+  let standby = failed;
+  const delays = [1, 2, 3, 4, 5].map(() => {
+    standby = { ...standby, overrun: predictOverrun(policy, standby, 14_000) };
+    return getRefreshDelayMs(policy, standby);
+  });
+  expect(delays).toEqual([30_000, 120_000, 480_000, 700_000, 700_000]);
+});
+
+test.each([
+  [2_100, "not paused: raise that limit to 6s, back up"],
+  [400_000, "not paused: raise that limit to 10m, back up"],
+  [700_000, "not paused: back up"],
+])("suggests a permitted limit with a margin for an estimate of %i ms", (neededMs, text) => {
+  expect(describeOverrun({ maxPauseMs: 1_000, neededMs, failedPauses: 0 })).toContain(text);
+});
+
 test("requires a margin only after a pause has failed", () => {
   expect(predictOverrun(policy, failed, 4_900)).toBeUndefined();
   expect(predictOverrun(policy, { ...failed, overrun: countFailedPause(policy, failed) }, 4_900)).toBeDefined();

@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
-import type { StandbyPolicy } from "../../../model/labels/features/standby.ts";
+import { pauseLimitsMs, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import type { PauseOverrun, Standby } from "../../../model/volume/standby.ts";
 import type { RefreshResult } from "../../volume/standby-transitions.ts";
@@ -14,7 +14,7 @@ const allowedPauseDebtMs = 3_000;
 export const maxRetryMs = 30_000;
 /** The task starts again after a restore, and a refresh fails if that happens during its capture. */
 const restoreRetry = { delayMs: 2_000, withinMs: 30_000 } as const;
-/** The delay after an overrun grows by `factor` with each pause that has failed. */
+/** The delay after an overrun grows by `factor` with each refresh that was skipped, and each pause that has failed. */
 const overrunRetry = { factor: 4, maxRehearsalMs: 1_800_000, maxMs: 24 * 3_600_000 } as const;
 /** After a pause has failed, the source's estimate must be below this fraction of `max-pause`. */
 const marginAfterFailure = 0.8;
@@ -34,9 +34,10 @@ export function findOverrun({ mode, maxPauseMs }: StandbyPolicy, { overrun }: St
 /** Returns an overrun if a pause that the source expects to take `expectedMs` must not start. */
 export function predictOverrun(policy: StandbyPolicy, standby: Standby, expectedMs: number): PauseOverrun | undefined {
   const { maxPauseMs } = policy;
-  const failedPauses = findOverrun(policy, standby)?.failedPauses ?? 0;
+  const { failedPauses = 0, skips = 0 } = findOverrun(policy, standby) ?? {};
   const limitMs = failedPauses === 0 ? maxPauseMs : maxPauseMs * marginAfterFailure;
-  return expectedMs > limitMs ? { maxPauseMs, neededMs: Math.max(expectedMs, maxPauseMs), failedPauses } : undefined;
+  if (expectedMs <= limitMs) return undefined;
+  return { maxPauseMs, neededMs: Math.max(expectedMs, maxPauseMs), failedPauses, skips: skips + 1 };
 }
 
 /** Returns the overrun after a pause has reached `max-pause`. */
@@ -51,7 +52,10 @@ export function describeOverrun({ maxPauseMs, neededMs }: PauseOverrun): string 
     neededMs > maxPauseMs
       ? `a refresh would pause the task for about ${formatWaitTime(neededMs)}, which exceeds ${limit}, so the task was not paused`
       : `a refresh could not copy the busy files within ${limit}, so further pauses are postponed`;
-  return `${cause}: raise that limit, back up dumps with skein.backup.command instead, run the database as members that replicate, or move Docker's volumes to XFS or btrfs if they are on ext4; for files that need no common moment, set skein.standby.mode=live`;
+  // The next estimate may be higher, so a limit just above this estimate would fail again.
+  const suggestedMs = Math.min(2 * Math.ceil(neededMs / 1_000) * 1_000, pauseLimitsMs.max);
+  const raise = suggestedMs > neededMs ? `raise that limit to ${formatWaitTime(suggestedMs)}, ` : "";
+  return `${cause}: ${raise}back up dumps with skein.backup.command instead, run the database as members that replicate, or move Docker's volumes to XFS or btrfs if they are on ext4; for files that need no common moment, set skein.standby.mode=live`;
 }
 
 /** Returns the last refresh's error, without a limit and choices that no longer apply. */
@@ -80,8 +84,11 @@ function getPauseDelayMs({ mode }: StandbyPolicy, { pauseDebtMs = 0 }: Standby):
 /** A rehearsal does not pause the task, but it reads as much as a pause, so rehearsals get the same share of the time. */
 function getOverrunDelayMs(overrun: PauseOverrun | undefined): number {
   if (overrun === undefined) return 0;
-  const delayMs = Math.min(intervalPerPause * overrun.neededMs, overrunRetry.maxRehearsalMs);
-  return Math.min(delayMs * overrunRetry.factor ** Math.max(0, overrun.failedPauses - 1), overrunRetry.maxMs);
+  const { neededMs, failedPauses, skips = 1 } = overrun;
+  const delayMs = Math.min(intervalPerPause * neededMs, overrunRetry.maxRehearsalMs);
+  // A short peak of load inflates an estimate, so the first estimates are repeated sooner.
+  if (failedPauses === 0) return Math.min(delayMs, maxRetryMs * overrunRetry.factor ** (skips - 1));
+  return Math.min(delayMs * overrunRetry.factor ** (failedPauses - 1), overrunRetry.maxMs);
 }
 
 /** Returns the standby's `pauseDebtMs` after a refresh. */

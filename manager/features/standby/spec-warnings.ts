@@ -12,6 +12,7 @@ import { isDatabaseDirectory } from "../../../model/volume/database.ts";
 import { listUnownedStandbys, unknownOrigin } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { getDemand } from "../../../scheduler/load.ts";
+import { listVolumes } from "../../operations/replica.ts";
 import { listBlockedRefreshes } from "./blocked-refreshes.ts";
 import { describeOverrun, findOverrun, findSlowdown } from "./schedule.ts";
 
@@ -30,6 +31,7 @@ export function listSpecWarnings(
       describeMissingNode(view, spec),
       describeSlowHealthCheck(spec, policy),
       describeLiveDatabase(spec, policy),
+      id && describeNewVolumes(view, spec, id),
     );
   if (id !== undefined) warnings.push(...listCostWarnings(view, spec, id, now));
   return [...new Set(warnings.filter((warning) => warning !== undefined))];
@@ -62,6 +64,18 @@ function describeMissingNode(view: View, spec: ServiceSpec): string | undefined 
   const shared = getNodeVolumeSources(spec.TaskTemplate).find((source) => !source.includes("{{"));
   if (shared === undefined || (spec.Mode.Replicated?.Replicas ?? 1) < usableCount) return undefined;
   return `${subject} while its replicas use volume ${shared} on every node: add a node, or use one volume per slot, such as data-{{.Task.Slot}}`;
+}
+
+/** A failover needs a copy of exactly the replica's volumes. */
+function describeNewVolumes(view: View, spec: ServiceSpec, id: ServiceId): string | undefined {
+  const service = view.service(id);
+  if (service === undefined) return undefined;
+  for (const { serviceId, slot, from, volumes, capturedAt, retiredAt } of view.standbys()) {
+    if (serviceId !== id || capturedAt === undefined || retiredAt !== undefined) continue;
+    if (listVolumes(view, { service: { ...service, spec }, slot }, from).some(({ name }) => !volumes.includes(name)))
+      return `service ${spec.Name} cannot fail over until a standby copy with its new volumes is complete: check that with "skein service explain ${spec.Name}"`;
+  }
+  return undefined;
 }
 
 function describeLiveDatabase(spec: ServiceSpec, { mode }: StandbyPolicy): string | undefined {

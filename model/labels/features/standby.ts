@@ -23,7 +23,7 @@ export interface StandbyPolicy {
 }
 
 const intervalLimitsMs = { min: 10_000, max: 24 * 3_600_000 } as const;
-const pauseLimitsMs = { min: 1_000, default: 5_000, max: 600_000 } as const;
+export const pauseLimitsMs = { min: 1_000, default: 5_000, max: 600_000 } as const;
 
 /** Returns undefined if the service has no standby copies. */
 export function getStandbyPolicy({ Labels }: { readonly Labels: Labels }): StandbyPolicy | undefined {

@@ -62,7 +62,8 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
   test("does not pause the task if the pause would be too long, and raises an alert at once", async () => {
     estimate(90_000);
     expect(await refresh()).toBe(0);
-    const text = /about 1m30s, which exceeds .* not paused: raise that limit, back up dumps.*members.*XFS or btrfs if/;
+    const text =
+      /about 1m30s, which exceeds .* not paused: raise that limit to 3m, back up dumps.*members.*XFS or btrfs if/;
     expect(listAlerts()).toEqual([expect.stringMatching(text)]);
     expect((await cli("service", "explain", "db")).stdout).toMatch(/about 1m30s/);
     expect((await cli("service", "update", "-d", "--label-add", "a=b", "db")).stderr).toMatch(text);
@@ -127,6 +128,19 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
     await refresh();
     expect(getStandby().capturedAt).toBeGreaterThan(capturedAt);
     expect(listTimes()).toEqual(before);
+  }, 60_000);
+
+  test("warns about a new volume, and reuses the files of the previous copy for the next copy", async () => {
+    const { id: previousId } = getStandby();
+    const getInode = (id: string, generation: string): number =>
+      fs.statSync(world.path("w2", `skein-standby-${id}`, generation, "db_data")).ino;
+    const inodes = ["a", "b"].map((generation) => getInode(previousId, generation));
+    await world.setAvailability("m1", "active");
+    const { stderr } = await cli("service", "update", "-d", "--mount-add", "src=db_more,dst=/more", "db");
+    expect(stderr).toContain("cannot fail over until a standby copy with its new volumes is complete");
+    await until("the next copy", async () => getStandby().id !== previousId && getStandby().capturedAt !== undefined);
+    expect(inodes).toContain(getInode(getStandby().id, "a"));
+    await world.setAvailability("m1", "pause");
   }, 60_000);
 
   test("names the commands that delete a volume which no service mounts", async () => {

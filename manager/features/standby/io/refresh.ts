@@ -21,7 +21,6 @@ import {
 } from "../../../../model/volume/emptied-volumes.ts";
 import {
   findService,
-  isKeptForUser,
   listCompleteStandbys,
   type PauseOverrun,
   type Standby,
@@ -223,10 +222,11 @@ export class Refresh {
     return listCompleteStandbys(this.#port.view(), serviceId, slot).find((copy) => copy.from === from);
   }
 
+  /** The first copy takes over a predecessor's spare generation, which saves both disk space and most of the transfer. */
   #findSeed(): { readonly seedId?: string } {
-    const { serviceId, slot, to } = this.#standby;
+    const { id, serviceId, slot, to } = this.#standby;
     const newest = listCompleteStandbys(this.#port.view(), serviceId, slot).find((copy) => copy.to === to);
-    return newest === undefined || !isKeptForUser(newest) ? {} : { seedId: newest.id };
+    return newest === undefined || newest.id === id ? {} : { seedId: newest.id };
   }
 
   /** The copy stays recent after such a failure, so its age would never cause an alert. */
