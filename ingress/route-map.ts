@@ -69,18 +69,28 @@ interface MapCommands {
   readonly rest: readonly string[];
 }
 
-/** Returns the runtime API commands that turn one map into the other. */
-export function* diffRouteMaps(file: string, before: RouteMap, after: RouteMap): Pausable<MapCommands> {
+/**
+ * HAProxy searches the whole map for each entry that it deletes or changes. This many comparisons take about a second,
+ * during which no other change is applied, not even the address of a new task.
+ */
+const comparisonsMax = 50_000_000;
+
+/** Returns the runtime API commands that turn one map into the other, or undefined if they would take too long. */
+export function* diffRouteMaps(file: string, before: RouteMap, after: RouteMap): Pausable<MapCommands | undefined> {
+  let updateCount = 0;
   const setOptions: string[] = [];
   const [puts, removals, optionRemovals]: [string[], string[], string[]] = [[], [], []];
   const isOption = (key: string): boolean => key.startsWith(optionKeyPrefix);
   yield* forEachEntry(after, (key, value) => {
-    if (before.get(key) !== value)
-      (isOption(key) ? setOptions : puts).push(`${before.has(key) ? "set" : "add"} map ${file} ${key} ${value}`);
+    if (before.get(key) === value) return;
+    if (before.has(key)) updateCount += 1;
+    (isOption(key) ? setOptions : puts).push(`${before.has(key) ? "set" : "add"} map ${file} ${key} ${value}`);
   });
   yield* forEachEntry(before, (key) => {
     if (!after.has(key)) (isOption(key) ? optionRemovals : removals).push(`del map ${file} ${key}`);
   });
+  const searchCount = updateCount + removals.length + optionRemovals.length;
+  if (searchCount * Math.max(before.size, after.size) > comparisonsMax) return undefined;
   return { setOptions, rest: puts.concat(removals, optionRemovals.reverse()) };
 }
 

@@ -47,6 +47,21 @@ test("changes tasks, routes and certificates without a reload", async () => {
   expect([getWorkerPid(), warnings]).toEqual([pid, []]);
 });
 
+test("reloads to remove thousands of URLs, but not to remove a few URLs from a large map", async () => {
+  const { apply, get, getWorkerPid, warnings } = createProxy();
+  const shop = createRoute("shop.test", [await startTask("shop")]);
+  const hosts = Array.from({ length: 100 }, (_, index) => `big${index}.test`);
+  const large = Array.from({ length: 50 }, (_, index) => createRoute("big0.test", [], { hosts, path: `/p${index}` }));
+  await apply([shop, ...large]);
+  const pid = getWorkerPid();
+  await apply([shop, ...large.slice(1)]);
+  expect(getWorkerPid()).toBe(pid);
+  await apply([shop]);
+  expect(getWorkerPid()).not.toBe(pid);
+  const [kept, removed] = [await get("http://shop.test/"), await get("http://big0.test/p1")];
+  expect([kept.body, removed.status, warnings]).toEqual(["shop /", 404, []]);
+});
+
 test("takes control of a running HAProxy after skeind restarts, and restarts HAProxy if it has died", async () => {
   const { apply, get, getWorkerPid, options } = createProxy();
   const [old, replacement] = [await startTask("old"), await startTask("new")];

@@ -272,15 +272,17 @@ export class IngressProxy {
       // Only a reload changes the protocols of a certificate that is already loaded.
       if (this.getOutdatedVersion() !== undefined && !isDeepStrictEqual(snapshot.grpcHosts, applied.grpcHosts))
         return false;
+      const mapCommands = await runInSlices(
+        diffRouteMaps(`${this.#files.configDirectory}/${routeMapFile}`, applied.routeMap, snapshot.routeMap),
+      );
+      if (mapCommands === undefined) return false;
       this.#files.removeApplied();
       await this.#files.write(snapshot, state.certificates);
       this.#files.removeUnused();
       const loaded = new Map(Object.entries(applied.certificates));
       const steps = this.#listCertificateSteps(state.certificates, snapshot, loaded);
       for (const put of steps.puts.slice(0, certificateBatchSize)) await put();
-      const { setOptions, rest } = await runInSlices(
-        diffRouteMaps(`${this.#files.configDirectory}/${routeMapFile}`, applied.routeMap, snapshot.routeMap),
-      );
+      const { setOptions, rest } = mapCommands;
       const allowCommands = diffAllowLists(this.#files.configDirectory, applied.layout, change.layout);
       await runCommands(socket, [...setOptions, ...allowCommands, ...change.enable, ...rest, ...change.disable]);
       for (const remove of steps.deletions.slice(0, certificateBatchSize)) await remove();
