@@ -43,16 +43,28 @@ export function findClaimConflict(
   return `label ${label}: host ${host} has tls=${tls} here, but tls=${other.tls} in ${holder}; use the same value for all routes of a host`;
 }
 
+/** Lists each claim that conflicts with an earlier claim. Takes linear time, because a host can have thousands of paths. */
+export function listClaimConflicts<Claim extends HostClaim>(
+  claims: readonly Claim[],
+  getHolder: (other: Claim) => string,
+): readonly { readonly claim: Claim; readonly reason: string }[] {
+  return [...Map.groupBy(claims, ({ host }) => host).values()].flatMap((claimsForHost) => {
+    const firstByPath = new Map<string, Claim>();
+    const firstByTls = new Map<string, Claim>();
+    return claimsForHost.flatMap((claim) => {
+      const other = firstByPath.get(claim.path) ?? [...firstByTls.values()].find(({ tls }) => tls !== claim.tls);
+      if (!firstByPath.has(claim.path)) firstByPath.set(claim.path, claim);
+      if (!firstByTls.has(claim.tls)) firstByTls.set(claim.tls, claim);
+      const reason = other && findClaimConflict(claim, other, getHolder(other));
+      return reason === undefined ? [] : [{ claim, reason }];
+    });
+  });
+}
+
 /** Throws INVALID if two of a service's routes conflict with each other. */
 export function rejectConflictingRoutes(routes: readonly HttpRoute[]): void {
-  for (const claims of Map.groupBy(listHostClaims(routes), ({ host }) => host).values()) {
-    const isConsistent = claims.every(({ tls }) => tls === claims[0]?.tls);
-    if (isConsistent && new Set(claims.map(({ path }) => path)).size === claims.length) continue;
-    for (const [index, claim] of claims.entries()) {
-      const [conflict] = claims.slice(0, index).flatMap((other) => findClaimConflict(claim, other) ?? []);
-      if (conflict !== undefined) throw invalid(conflict);
-    }
-  }
+  const [conflict] = listClaimConflicts(listHostClaims(routes), ({ label }) => label);
+  if (conflict !== undefined) throw invalid(conflict.reason);
 }
 
 /**

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { validateServiceLabels } from "../labels/registry.ts";
+import { listClaimConflicts } from "./claims.ts";
 import { findContentProblem } from "./file-content.ts";
 import { parseRoutes, parseStoredRoutes } from "./route.ts";
 
@@ -171,4 +172,29 @@ test.each(["host", "redirect-from", "allow"])("names the limit when %s has more 
   expect(() => parseRoutes(toLabels({ ...minimal, [key]: items.join() }))).toThrow(
     `label skein.http.${key}: the list has more than 100 items`,
   );
+});
+
+test("reports the earlier claim with the same path or with another tls value", () => {
+  const claims = ["a / off", "b /x off", "c /z auto", "d /x off", "e /y off"].map((line) => {
+    const [label = "", path = "", tls = ""] = line.split(" ");
+    return { label, host: "shop.test", path, tls };
+  });
+  expect(listClaimConflicts(claims, ({ label }) => label).map(({ reason }) => reason)).toEqual([
+    expect.stringMatching(/^label c: .*tls=off in a;/),
+    expect.stringMatching(/^label d: .*in use by b;/),
+    expect.stringMatching(/^label e: .*tls=auto in c;/),
+  ]);
+});
+
+test("reads each claim only a few times when a host has many paths", () => {
+  let reads = 0;
+  const claims = Array.from({ length: 1_000 }, (_, index) => ({
+    ...{ label: `r${index}`, host: "shop.test", tls: "off" },
+    get path() {
+      reads += 1;
+      return `/p${index}`;
+    },
+  }));
+  expect(listClaimConflicts(claims, ({ label }) => label)).toEqual([]);
+  expect(reads).toBeLessThan(10 * claims.length);
 });

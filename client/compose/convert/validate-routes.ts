@@ -1,5 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
-import { findClaimConflict, listHostClaims } from "../../../model/http/claims.ts";
+import { listClaimConflicts, listHostClaims } from "../../../model/http/claims.ts";
 import { getRouteLabel, parseRoutes, parseStoredRoutes } from "../../../model/http/route.ts";
 import { findAuthRoute } from "../../../model/http/route-options.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
@@ -64,15 +64,8 @@ export function checkRouteConflicts(stack: string, compose: Compose, locate: Sou
     const { Labels } = toServiceSpec(stack, key, compose, { secrets: [], configs: [] });
     return listHostClaims(parseStoredRoutes(Labels)).map((claim) => ({ ...claim, key }));
   });
-  for (const claimsForHost of Map.groupBy(hostClaims, ({ host }) => host).values()) {
-    for (const [index, { key, ...claim }] of claimsForHost.entries()) {
-      const [conflict] = claimsForHost
-        .slice(0, index)
-        .flatMap((other) => findClaimConflict(claim, other, `service ${other.key}`) ?? []);
-      if (conflict === undefined) continue;
-      addError(locateLabel(compose, { key, label: claim.label }, locate), conflict);
-    }
-  }
+  for (const { claim, reason } of listClaimConflicts(hostClaims, ({ key }) => `service ${key}`))
+    addError(locateLabel(compose, claim, locate), reason);
 }
 
 /**
