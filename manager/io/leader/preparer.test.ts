@@ -154,25 +154,24 @@ test("rejects the second of two deploys with the same port in one planning cycle
   expect([listServices(), listSecrets()]).toEqual([["blog_web"], ["blog_key"]]);
 });
 
-test("checks a deploy in the planning cycle after two outdated checks", async () => {
+test("stops each outdated check before its end, and runs the third check in the planning cycle", async () => {
   const finish = await startCheck(deploy("shop"));
+  const secondCheck = holdCheck();
   await loop.submit(createSecret("first"), signal);
-  const second = Promise.withResolvers<void>();
-  gate = { reached: second.resolve, isOpen: true };
-  while (checks.length === 0) await setImmediate();
-  gate.isOpen = false;
-  await second.promise;
+  await secondCheck;
   await loop.submit(createSecret("second"), signal);
   expect((await finish()).stack?.Revision).toBe(1);
-  expect(checks).toEqual(["outside", "outside", "in cycle"]);
+  expect(checks).toEqual(["in cycle"]);
 });
 
 test("checks a deploy again after a jump of the clock", async () => {
   const finish = await startCheck(deploy("shop"));
+  const secondCheck = holdCheck();
   skippedMs = 86_400_000;
   await loop.submit(createConfig("other"), signal);
-  await finish();
-  expect(checks).toEqual(["outside", "outside"]);
+  await secondCheck;
+  expect((await finish()).stack?.Revision).toBe(1);
+  expect(checks).toEqual(["outside"]);
 });
 
 test("denies a dry run for another stack before the check", async () => {

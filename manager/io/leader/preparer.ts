@@ -60,9 +60,21 @@ export class Preparer {
     const view = new FrozenView(state);
     // The preparation uses the current time, and each change of the clock is recorded in this row.
     view.cluster();
-    const stopListening = store.onCommit((changes) => view.keepOriginals(changes));
+    let hasNewCommit = false;
+    const stopListening = store.onCommit((changes) => {
+      view.keepOriginals(changes);
+      hasNewCommit = true;
+    });
+    const isDryRun = "isDryRun" in request.command && request.command.isDryRun === true;
+    // Finishing an outdated attempt would use up the request's timeout, which the next attempt needs.
+    const shouldStop = (pauses: number): boolean => {
+      if (kind === "short") return pauses > shortPausesMax;
+      if (isDryRun || !hasNewCommit) return false;
+      hasNewCommit = false;
+      return view.isOutdated();
+    };
     try {
-      const prepared = await this.#prepare(view, request, kind === "short" ? shortPausesMax : Number.POSITIVE_INFINITY);
+      const prepared = await this.#prepare(view, request, shouldStop);
       if (prepared === undefined) return undefined;
       // A result without writes was correct at a moment during the request, so it needs no comparison with the state.
       if (typeof prepared !== "function") return await request.enqueue(() => () => toResult(prepared));
@@ -78,7 +90,7 @@ export class Preparer {
   async #prepare(
     view: FrozenView,
     { command, signal }: Request,
-    pausesMax: number,
+    shouldStop: (pauses: number) => boolean,
   ): Promise<Completion | Outcome | undefined> {
     const { createContext, now, shutdown } = this.#options;
     let pauses = 0;
@@ -89,7 +101,7 @@ export class Preparer {
     const onResume = (): void => {
       requireActive();
       pauses += 1;
-      if (pauses > pausesMax) throw new TooLongError();
+      if (shouldStop(pauses)) throw new StoppedError();
     };
     requireActive();
     try {
@@ -100,12 +112,12 @@ export class Preparer {
       return typeof prepared === "function" ? prepared : { result: prepared };
     } catch (error) {
       requireActive();
-      return error instanceof TooLongError ? undefined : { error };
+      return error instanceof StoppedError ? undefined : { error };
     }
   }
 }
 
-class TooLongError extends Error {}
+class StoppedError extends Error {}
 
 /** The planning cycle still returns the outcome, because it confirms the leadership and audits a rejection. */
 type Outcome = { readonly result: CommandResult } | { readonly error: unknown };
