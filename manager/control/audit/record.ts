@@ -27,6 +27,7 @@ export function recordChange(
   const description = describeForAudit(draft, command, rule, {
     before: draft.before(table, id),
     after: draft.get(table, id),
+    result,
   });
   const change = { ...getAuthor(command), ...description, objects: [id, ...getReplacedGrantIds(draft, command)] };
   const isRepeatable = command.kind === "forwardPort" || command.kind === "startSession";

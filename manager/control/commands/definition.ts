@@ -63,6 +63,7 @@ export interface AuditRule<Input, Table extends TableName = TableName> {
 export interface RowChange<Table extends TableName = TableName> {
   readonly before: Rows[Table] | undefined;
   readonly after: Rows[Table] | undefined;
+  readonly result?: CommandResult;
 }
 
 /** The commands that record denied requests have no definition, because they are part of the audit log itself. */

@@ -4,23 +4,29 @@ import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ComposeOrigin } from "../../../model/service/compose-origin.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { StackDeployResponse } from "../../../model/stack/api.ts";
-import { findUnfinishedRevision, type Stack } from "../../../model/stack/stack.ts";
+import { findUnfinishedRevision, type Stack, type StackSpec } from "../../../model/stack/stack.ts";
 import { requireService } from "../../authz/rbac/commands.ts";
+import { withPreviews } from "../../authz/rbac/previews.ts";
 import { authorizeNewReferences } from "../../authz/rbac/service-spec.ts";
 import { done } from "../../control/check.ts";
 import type { AuditRule, CommandTable } from "../../control/commands/definition.ts";
 import { deployRoutes, requireStackAccess, rollbackRoute } from "./api/deploy-routes.ts";
+import { storeSpecs } from "./control/admit.ts";
 import { advance, endRevision } from "./control/advance.ts";
 import type { DeployRequest, RequestOptions } from "./control/request.ts";
 import { restoreService } from "./control/restore-service.ts";
 import { forgetStack, putRevision } from "./control/retention.ts";
 import type { RollbackRequest } from "./control/rollback.ts";
-import { prepareRevision, submitRevision } from "./control/submit.ts";
+import { findEarlierResult, prepareRevision, submitRevision } from "./control/submit.ts";
 import { getDeploy } from "./history.ts";
 
 type StackCommand =
   | ({ readonly kind: "deployStack" } & DeployRequest)
   | ({ readonly kind: "rollBackStack" } & RollbackRequest)
+  /** Returns the result of an accepted deploy to a client that repeats the request. */
+  | { readonly kind: "findStackRequest"; readonly id: string; readonly requestKey: string }
+  /** Stores the `unstoredSpecs` of a checked request. No service uses a spec until a revision refers to the spec. */
+  | { readonly kind: "storeStackSpecs"; readonly id: string; readonly specs: readonly StackSpec[] }
   /** Takes the steps that are due, with the permissions of the revision's author. */
   | { readonly kind: "advanceStack"; readonly id: string }
   /** Sent by the controller after a leader change or a clock jump, so that such time does not count as waiting. */
@@ -47,6 +53,8 @@ declare module "../../../model/cluster/command.ts" {
     readonly stack?: StackDeployResponse;
     /** Set if the stack's command has left work for another Raft entry. */
     readonly hasMore?: boolean;
+    /** Set if the command has stored only a part of a revision. See `Admission`. */
+    readonly unstoredSpecs?: readonly StackSpec[];
   }
 }
 
@@ -67,6 +75,19 @@ export const commands: CommandTable<StackCommand> = {
     isCompound: true,
     apply: submitRevision,
     prepare: prepareRevision,
+  },
+  findStackRequest: {
+    access,
+    audit: "none",
+    apply: (draft, { id, requestKey }) => findEarlierResult(draft, id, requestKey) ?? done,
+  },
+  storeStackSpecs: {
+    // The request may have created the preview.
+    access: (command, caller, { all }) => access(command, withPreviews(caller, all)),
+    audit: "none",
+    *apply(draft, { id, specs }) {
+      return { warnings: [], unstoredSpecs: draft.stack(id) === undefined ? [] : yield* storeSpecs(draft, specs) };
+    },
   },
   advanceStack: {
     access,
@@ -122,7 +143,9 @@ function createAuditRule(verb: string): AuditRule<RequestOptions, "stack"> {
     table: "stack",
     action: ({ isDryRun }) => `stack ${verb}${isDryRun === true ? " --dry-run" : ""}`,
     getSubject: ({ id }) => id,
-    getDetails: (_, { before, after }) =>
-      (getLast(after) ?? 0) > (getLast(before) ?? 0) ? [`revision ${getLast(after)}`] : [],
+    getDetails: (_, { before, after, result }) => {
+      if (result?.unstoredSpecs !== undefined) return ["upload only, no service has changed"];
+      return (getLast(after) ?? 0) > (getLast(before) ?? 0) ? [`revision ${getLast(after)}`] : [];
+    },
   };
 }

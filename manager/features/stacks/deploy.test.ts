@@ -516,6 +516,41 @@ describe("unchanged deploy", () => {
   });
 });
 
+test("returns the accepted revision when a client repeats a request whose parts are consumed", async () => {
+  const client = new StackClient(cluster.world, deployer);
+  const { ID } = await client.send<{ ID: string }>("parts", { Services: client.toServices(chain(1)) });
+  client.headers = { "idempotency-key": "0123456789abcdef" };
+  const first = await client.deploy({}, { Parts: [ID] });
+  await cluster.finish();
+  expect(await client.deploy({}, { Parts: [ID] })).toEqual(first);
+  expect([first.Revision, cluster.states]).toEqual([1, ["succeeded"]]);
+});
+
+describe("specs that need several Raft entries", () => {
+  const env = Array.from({ length: 9 }, (_, index) => `V${index}=${"x".repeat(100_000)}`);
+  const file = Object.fromEntries(Array.from({ length: 16 }, (_, index) => [`s${index}`, `replicas=0 env=${env}`]));
+
+  test.each([
+    ["shop", {}],
+    ["shop--pr1", { Preview: {} }],
+  ])("checks a restricted user's deploy of %s only twice", { timeout: 60_000 }, async (stack, options) => {
+    const turn = vi.spyOn(cluster.world, "turn");
+    const { Revision } = await new StackClient(cluster.world, deployer, stack).deploy(file, options);
+    const checks = turn.mock.calls.flatMap(([commands]) => commands).filter(({ kind }) => kind === "deployStack");
+    expect([Revision, checks.length, [...cluster.world.state.all("stackSpec")].length]).toEqual([1, 2, 16]);
+    expect(cluster.world.largestEntry).toBeLessThan(limits.proposalBytesMax);
+  });
+
+  test("does not audit the upload as a finished deploy", { timeout: 60_000 }, async () => {
+    await cluster.admin.deploy(file);
+    const changes = [...cluster.world.state.auditBatches()].flatMap((batch) => batch.changes);
+    expect(changes.filter(({ asked }) => asked === "stack deploy shop").map(({ details }) => details)).toEqual([
+      "upload only, no service has changed",
+      "revision 1",
+    ]);
+  });
+});
+
 test("deploys a stack that exceeds a request and a Raft entry", async () => {
   const { admin, world } = cluster;
   const keys = Array.from({ length: 10 }, (_, index) => `s${index}`);

@@ -62,8 +62,14 @@ async function addPart(manager: ManagerBackend, call: Call): Promise<ApiResponse
 async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = readDocument(deploySchema, readJson(call));
   const options = parseOptions(call, request);
-  const owner = { stack: options.id, user: call.caller.name };
-  return await manager.getComponent(createPartStore).use(owner, request.Parts ?? [], async (parts) => {
+  const [{ id, requestKey }, { Parts = [] }] = [options, request];
+  // The first attempt has consumed the parts. With new parts, the client's retry would count as another deploy.
+  if (Parts.length > 0 && requestKey !== undefined) {
+    const { stack, warnings } = await manager.submit({ kind: "findStackRequest", id, requestKey }, call.signal);
+    if (stack !== undefined) return json(200, { ...stack, Warnings: warnings } satisfies StackDeployResponse);
+  }
+  const owner = { stack: id, user: call.caller.name };
+  return await manager.getComponent(createPartStore).use(owner, Parts, async (parts) => {
     const command = await runInSlices(stopOnAbort(toDeployCommand(manager, options, request, parts), call.signal));
     return await submit(manager, call, command);
   });
@@ -161,8 +167,11 @@ async function submit(
   let result = await manager.submit(command, signal);
   // A later attempt reports the files that are already stored as unchanged.
   const { Changes } = assertPresent(result.stack, "the result of a stack command");
-  while (result.hasMore === true && result.stack?.Revision === undefined)
+  while (result.hasMore === true && result.stack?.Revision === undefined) {
+    for (let specs = result.unstoredSpecs ?? []; specs.length > 0; )
+      specs = (await manager.submit({ kind: "storeStackSpecs", id: command.id, specs }, signal)).unstoredSpecs ?? [];
     result = await manager.submit({ ...command, isResumed: true }, signal);
+  }
   const response: StackDeployResponse = { Unchanged: false, ...result.stack, Changes, Warnings: result.warnings };
   try {
     while (result.hasMore === true) result = await manager.submit({ kind: "advanceStack", id: command.id }, signal);

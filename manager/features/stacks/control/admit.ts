@@ -35,6 +35,8 @@ export interface Admission {
   readonly response: StackDeployResponse;
   /** Set if only a part of the revision fits into this Raft entry. The caller must submit the request again. */
   readonly isPartial?: true;
+  /** The specs that the caller should store first, because each further submission repeats the check. */
+  readonly unstoredSpecs?: readonly StackSpec[];
 }
 
 /** Leaves room for one more file or spec, and for the plan. */
@@ -89,7 +91,8 @@ function* storeCandidate(draft: Draft, candidate: Candidate, actor: Actor): Paus
     const removals = listUnusedObjects(checked.outcome, stack, proposal.pruneExcept).map(({ change }) => change);
     return { response: { ...predicted, Changes: [...predicted.Changes, ...removals] } };
   }
-  if (yield* storePart(draft, candidate, actor)) return { response, isPartial: true };
+  const unstoredSpecs = yield* storePart(draft, candidate, actor);
+  if (unstoredSpecs !== undefined) return { response, isPartial: true, unstoredSpecs };
   mergeDraft(draft, checked.objects);
   return { response: storeRevision(draft, candidate, actor) };
 }
@@ -171,27 +174,47 @@ function isSameDeploy(deploy: Deploy, { proposal, checked, contents }: Candidate
 }
 
 /**
- * If the revision exceeds one Raft entry, stores some of its files and specs, which affects no service, and returns true.
- * The next attempt finds them by their content. Files come first, because specs contain their IDs.
+ * If the revision exceeds one Raft entry, stores some of its files and specs, which affects no service. The next
+ * attempt finds them by their content. Files come first, because specs contain their IDs. Returns the remaining specs
+ * that need no further file, or undefined if the revision fits.
  */
-function* storePart(draft: Draft, { proposal, checked, newSpecs }: Candidate, actor: Actor): Pausable<boolean> {
-  const specs = newSpecs.map((row): Change => ({ table: "stackSpec", id: row.id, row }));
+function* storePart(
+  draft: Draft,
+  { proposal, checked, newSpecs }: Candidate,
+  actor: Actor,
+): Pausable<readonly StackSpec[] | undefined> {
+  const specs = newSpecs.map(toSpecChange);
   const files = checked.objects.changes().filter(({ table }) => table === "secret" || table === "config");
   const size = new EntrySize();
   for (const change of [...files, ...specs]) {
     if (size.bytes <= storedBytesMax) size.add(change);
     yield;
   }
-  if (size.bytes <= storedBytesMax) return false;
+  if (size.bytes <= storedBytesMax) return undefined;
   ensureStack(draft, proposal.id, actor);
+  const count = yield* storeLeadingRows(draft, [...files, ...specs]);
+  return count < files.length ? [] : newSpecs.slice(count - files.length);
+}
+
+/** Stores the specs that fit into one Raft entry, and returns the remaining specs. */
+export function* storeSpecs(draft: Draft, specs: readonly StackSpec[]): Pausable<readonly StackSpec[]> {
+  return specs.slice(yield* storeLeadingRows(draft, specs.map(toSpecChange)));
+}
+
+function toSpecChange(row: StackSpec): Change {
+  return { table: "stackSpec", id: row.id, row };
+}
+
+/** Returns the number of rows that fit into one Raft entry. */
+function* storeLeadingRows(draft: Draft, changes: readonly Change[]): Pausable<number> {
   let bytes = 0;
-  for (const { table, row } of [...files, ...specs]) {
-    if (bytes >= storedBytesMax) break;
+  for (const [index, { table, row }] of changes.entries()) {
+    if (bytes >= storedBytesMax) return index;
     if (row !== undefined) draft.put(table, row);
     yield;
     bytes += countJsonBytes(row);
   }
-  return true;
+  return changes.length;
 }
 
 export function countBytes(changes: readonly Change[]): number {

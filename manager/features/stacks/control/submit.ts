@@ -30,8 +30,8 @@ export function* prepareRevision(
   checkContext: Context,
 ): Pausable<CommandResult | ((draft: Draft, context: Context) => Pausable<CommandResult>)> {
   const { id, requestKey = "" } = command;
-  const earlier = listDeploys(base, id).find(({ revision }) => revision.requestKeys?.includes(requestKey));
-  if (earlier !== undefined) return { warnings: earlier.plan.response.Warnings, stack: earlier.plan.response };
+  const earlier = findEarlierResult(base, id, requestKey);
+  if (earlier !== undefined) return earlier;
   // Holds the preview, which a dry run must not create or renew.
   const opened = createDraft(base);
   const sender = toActor(command, checkContext);
@@ -46,11 +46,17 @@ export function* prepareRevision(
   return function* (draft, context) {
     const actor = { ...checker, context };
     mergeDraft(draft, opened);
-    const { response, isPartial } = yield* store(draft, actor);
+    const { response, isPartial, unstoredSpecs } = yield* store(draft, actor);
     if (isPartial !== true) tagImages(draft, proposal, actor);
     const hasMore = response.Revision === undefined ? isPartial === true : yield* advance(draft, id, context);
-    return { warnings: response.Warnings, stack: response, hasMore };
+    return { warnings: response.Warnings, stack: response, hasMore, ...(unstoredSpecs && { unstoredSpecs }) };
   };
+}
+
+/** Returns the result of the accepted request with this idempotency key. */
+export function findEarlierResult(draft: Draft, stack: string, requestKey: string): CommandResult | undefined {
+  const earlier = listDeploys(draft, stack).find(({ revision }) => revision.requestKeys?.includes(requestKey));
+  return earlier && { warnings: earlier.plan.response.Warnings, stack: earlier.plan.response };
 }
 
 /**
