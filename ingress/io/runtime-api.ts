@@ -16,9 +16,17 @@ export async function sendCommand(socketPath: string, command: string): Promise<
   return await text(socket);
 }
 
-/** Runs commands that change servers or maps. Throws if any of them fails. */
-export async function runCommands(socketPath: string, commands: readonly string[]): Promise<void> {
+/**
+ * Runs commands that change servers or maps. Throws if any of them fails, or if the deadline passes: no later change is
+ * applied in the meantime, and a reload applies any number of changes at once.
+ */
+export async function runCommands(
+  socketPath: string,
+  commands: readonly string[],
+  deadline: AbortSignal = AbortSignal.timeout(timeoutMs),
+): Promise<void> {
   for (let start = 0; start < commands.length; ) {
+    if (deadline.aborted) throw new Error(`HAProxy has run only ${start} of ${commands.length} commands in time`);
     let line = commands[start++] ?? "";
     while (start < commands.length && line.length < maxLineLength) line += `;${commands[start++]}`;
     const output = await sendCommand(socketPath, line);
