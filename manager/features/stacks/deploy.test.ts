@@ -541,6 +541,12 @@ describe("specs that need several Raft entries", () => {
     expect(cluster.world.largestEntry).toBeLessThan(limits.proposalBytesMax);
   });
 
+  test("accepts a restricted user's parts for a new preview of the own stack only", async () => {
+    const upload = (stack: string) => new StackClient(cluster.world, deployer, stack).send("parts");
+    expect(await upload("shop--pr1")).toHaveProperty("ID");
+    for (const stack of ["blog--pr1", "blog"]) await expect(upload(stack)).rejects.toThrow("permission to deploy");
+  });
+
   test("does not audit the upload as a finished deploy", { timeout: 60_000 }, async () => {
     await cluster.admin.deploy(file);
     const changes = [...cluster.world.state.auditBatches()].flatMap((batch) => batch.changes);

@@ -2,6 +2,7 @@ import { assertPresent } from "../../../../base/assert.ts";
 import { invalid, SkeinError } from "../../../../base/error.ts";
 import { runInSlices } from "../../../../base/io/slices.ts";
 import { flatMapPausably, mapPausably, type Pausable, stopOnAbort } from "../../../../base/pausable.ts";
+import { splitPreviewStack } from "../../../../base/preview.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
@@ -24,7 +25,7 @@ import { getReservedNames, listExtensionLabels, listStackServices } from "../../
 import { parseRegistryAuth } from "../../../api/routes/service-request.ts";
 import { permissionError } from "../../../authz/rbac/errors.ts";
 import { coversStack } from "../../../authz/rbac/images.ts";
-import { getPreviewHint } from "../../../authz/rbac/previews.ts";
+import { coversPreview, getPreviewHint } from "../../../authz/rbac/previews.ts";
 import type { RequestedService, RequestOptions } from "../control/request.ts";
 import { findStackService } from "../history.ts";
 import {
@@ -51,7 +52,10 @@ export function requireStackAccess(caller: Caller, stack: string): void {
 }
 
 async function addPart(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  requireStackAccess(call.caller, getIdParameter(call));
+  // A new preview does not exist until its deploy, which is authorized separately.
+  const preview = splitPreviewStack(getIdParameter(call));
+  if (preview === undefined || !coversPreview(call.caller, preview))
+    requireStackAccess(call.caller, getIdParameter(call));
   await runInSlices(stopOnAbort(parseContent(readDocument(contentSchema, readJson(call))), call.signal));
   const ID = manager
     .getComponent(createPartStore)

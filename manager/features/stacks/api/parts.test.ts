@@ -44,6 +44,11 @@ test("gives a stack its share when another stack has filled the buffer", async (
   ).toBe(4);
 });
 
+test("gives a stack no further share for its previews", () => {
+  const [store] = createFullStore();
+  expect(() => store.add({ ...shop, stack: "shop--pr1" }, body)).toThrow("is full (4 MiB");
+});
+
 test("counts the parts of a deploy until the deploy has ended", async () => {
   const [store, ids] = createFullStore();
   await store.use(shop, ids, async () => expect(() => store.add(shop, body)).toThrow("is full"));

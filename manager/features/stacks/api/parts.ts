@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { totalmem } from "node:os";
 import { sum } from "../../../../base/collections.ts";
 import { SkeinError } from "../../../../base/error.ts";
+import { splitPreviewStack } from "../../../../base/preview.ts";
 import type { ComponentPort } from "../../../api/backend.ts";
 
 const lifetimeMs = 600_000;
@@ -82,12 +83,12 @@ export class PartStore {
   /** Returns the parts that must make room for the new part. Throws if its stack would exceed its own share. */
   #selectEvictions(added: Part): readonly Part[] {
     const all = [...this.#parts.values(), added];
-    const stacks = Map.groupBy(all, ({ stack }) => stack);
+    const stacks = Map.groupBy(all, getShareName);
     const bytesMax = this.#getBytesMax(sum(all.map(({ body }) => body.length)));
     const share = bytesMax / stacks.size;
     let excess = countBytes(all) - bytesMax;
     const evicted: Part[] = [];
-    if (countBytes(stacks.get(added.stack) ?? []) <= share)
+    if (countBytes(stacks.get(getShareName(added)) ?? []) <= share)
       for (const parts of stacks.values()) {
         let surplus = countBytes(parts) - share;
         for (const part of parts.filter(({ isInUse }) => !isInUse)) {
@@ -107,6 +108,11 @@ export class PartStore {
   #expire(id: string): void {
     setTimeout(() => this.#parts.delete(id), lifetimeMs).unref();
   }
+}
+
+/** Previews use their parent's share, because a user can invent any number of their names. */
+function getShareName({ stack }: Owner): string {
+  return splitPreviewStack(stack)?.parent ?? stack;
 }
 
 function countBytes(parts: readonly Part[]): number {
