@@ -75,7 +75,10 @@ export function findSourceProblem(
   view: View,
   service: Service,
   plan: Omit<MovePlan, "to">,
-  mayShare: (task: Task, name: string) => boolean = (task, name) => isSidecar(view, service, task, name),
+  {
+    mayShare = (task, name) => isSidecar(view, service, task, name),
+    mayChangeVolumes = false,
+  }: { readonly mayShare?: (task: Task, name: string) => boolean; readonly mayChangeVolumes?: boolean } = {},
 ): string | undefined {
   const node = view.node(plan.from);
   if (node === undefined) return "the source node was removed from the swarm";
@@ -83,15 +86,8 @@ export function findSourceProblem(
   if (node.status.state === "down" || node.status.state === "disconnected") return `node ${hostname} is down`;
   if (locateSlotData(view, service, plan.slot) !== node.id)
     return `the copy on ${hostname} is no longer the task's current copy (see "skein volume ls")`;
-  if (getSlotVolumes(view, service, plan.slot, node.id).join() !== plan.volumes.join())
-    return "the service's volumes have changed";
-  // A held update can be promoted later, and its tasks would then need volumes that the move has left behind.
-  const pendingVolumes = getVolumeNames(
-    getNextTask(getRequestedService(service), plan.slot),
-    getTemplateNode(node.id, node),
-  );
-  if ([...new Set(pendingVolumes)].sort().join() !== plan.volumes.join())
-    return "an unfinished update changes the service's volumes: complete the update or roll it back first";
+  const change = mayChangeVolumes ? undefined : findVolumeChange(view, service, plan);
+  if (change !== undefined) return change;
   for (const name of plan.volumes) {
     const copy = view.volume(volumeId(node.id, name));
     if (copy === undefined || !attractsTasks(copy) || getAvailability(view, copy) === "missing")
@@ -109,6 +105,22 @@ export function findSourceProblem(
     return `volume ${name} on ${hostname} is also used by ${user}: stop that service first`;
   }
   return findSharingSlot(view, service, plan);
+}
+
+function findVolumeChange(
+  view: View,
+  service: Service,
+  { slot, from, volumes }: Omit<MovePlan, "to">,
+): string | undefined {
+  if (getSlotVolumes(view, service, slot, from).join() !== volumes.join()) return "the service's volumes have changed";
+  // A held update can be promoted later, and its tasks would then need volumes that the move has left behind.
+  const pendingVolumes = getVolumeNames(
+    getNextTask(getRequestedService(service), slot),
+    getTemplateNode(from, view.node(from)),
+  );
+  return [...new Set(pendingVolumes)].sort().join() === volumes.join()
+    ? undefined
+    : "an unfinished update changes the service's volumes: complete the update or roll it back first";
 }
 
 /**
@@ -244,7 +256,7 @@ export function findMoveProblem(view: View, service: Service, move: ActiveMove):
     isSidecar(view, service, task, name) && (move.state !== "switching" || isHeld(task));
   return (
     findServiceProblem(service) ??
-    findSourceProblem(view, service, move, mayShare) ??
+    findSourceProblem(view, service, move, { mayShare }) ??
     findSharingProblem(view, service, move) ??
     findTargetProblem(view, service, move, move.id)
   );

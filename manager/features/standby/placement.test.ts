@@ -82,6 +82,16 @@ test("keeps the previous copy until the copy of a changed set of volumes is comp
   expect(cluster.state.standby(id)?.capturedAt).toBeUndefined();
 });
 
+test("raises an alert at once if the copy of a changed set of volumes fails", () => {
+  const cluster = createCluster();
+  cluster.refresh();
+  cluster.update("volume+=more:/more");
+  cluster.plan();
+  expect(cluster.problems()).toEqual([]);
+  cluster.refresh({ error: "not enough disk space" });
+  expect(cluster.problems()).toMatchObject([{ title: "db has no standby copy", cause: "not enough disk space" }]);
+});
+
 test("keeps the only copy when the label is removed while the source is down", () => {
   const cluster = createCluster();
   cluster.refresh();

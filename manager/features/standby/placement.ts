@@ -31,6 +31,7 @@ import { listSlots } from "../../volume/slot-data.ts";
 import { maxTargetFailures } from "../../volume/standby-transitions.ts";
 import {
   findActiveStandby,
+  findRefreshSource,
   findSource,
   findStandbyNodeProblem,
   hasSameVolumes,
@@ -66,7 +67,7 @@ export function listStandbyChanges(view: IndexedView, now: Instant): readonly St
 
 function placeStandby(view: View, service: Service, slot: number, now: Instant): readonly StandbyChange[] {
   const active = findActiveStandby(view, service, slot);
-  const source = findSource(view, service, slot);
+  const source = findRefreshSource(view, service, slot);
   if (source === undefined || (active && getStandbyState(active) === "installing")) return [];
   if (isMoveInProgress(service.move) && service.move.slot === slot) return [];
   const stack = service.spec.Labels[stackLabel];

@@ -8,6 +8,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import {
+  attractsTasks,
   getOldCopy,
   getStandbyState,
   isBehindCopy,
@@ -22,9 +23,9 @@ import {
   listUnownedStandbys,
   type Standby,
 } from "../../../model/volume/standby.ts";
-import { findLastNode, isNodeLost, listVolumes } from "../../operations/replica.ts";
+import { findLastNode, isNodeLost, listTasks, listVolumes } from "../../operations/replica.ts";
 import { selectRestoreSlot } from "../../operations/slots.ts";
-import { getAvailability } from "../../volume/copies.ts";
+import { getAvailability, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { formatVolumeRollbackHint } from "../../volume/hints.ts";
 import { findTargetProblem } from "../../volume/move-checks.ts";
 import { getSlotVolumes, locateSlotData } from "../../volume/slot-data.ts";
@@ -47,6 +48,25 @@ export function findSource(view: View, service: Service, slot: number): Source |
     }),
   );
   return other === undefined ? source : undefined;
+}
+
+/**
+ * Returns the data that refreshes copy. After a change of the service's volumes, these are the previous volumes until a
+ * task has started with the new ones, because the update may be stuck while the old task keeps writing.
+ */
+export function findRefreshSource(view: View, service: Service, slot: number): Source | undefined {
+  const source = findSource(view, service, slot);
+  if (source === undefined || isSourceLost(view, source)) return source;
+  const { from } = source;
+  const last = listTasks(view, { service: getServingService(service), slot })
+    .filter(({ status }) => status.runningAt !== undefined)
+    .sort((left, right) => left.meta.createdAt - right.meta.createdAt)
+    .at(-1);
+  if (last?.nodeId !== from) return source;
+  const volumes = [...new Set(getVolumeNames(last, getTemplateNode(from, view.node(from))))].sort();
+  const copies = volumes.map((name) => view.volume(volumeId(from, name)));
+  const isIntact = copies.length > 0 && copies.every((copy) => copy !== undefined && attractsTasks(copy));
+  return isIntact && !isSourceLost(view, { ...source, volumes }) ? { ...source, volumes } : source;
 }
 
 /** Whether the node is down or removed, or no longer has the volumes with their latest writes. */

@@ -72,7 +72,8 @@ function describeNewVolumes(view: View, spec: ServiceSpec, id: ServiceId): strin
   if (service === undefined) return undefined;
   for (const { serviceId, slot, from, volumes, capturedAt, retiredAt } of view.standbys()) {
     if (serviceId !== id || capturedAt === undefined || retiredAt !== undefined) continue;
-    if (listVolumes(view, { service: { ...service, spec }, slot }, from).some(({ name }) => !volumes.includes(name)))
+    const names = listVolumes(view, { service: { ...service, spec }, slot }, from).map(({ name }) => name);
+    if ([...new Set(names)].sort().join() !== volumes.join())
       return `service ${spec.Name} cannot fail over until a standby copy with its new volumes is complete: check that with "skein service explain ${spec.Name}"`;
   }
   return undefined;

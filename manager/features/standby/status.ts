@@ -6,7 +6,12 @@ import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getStandbyState, isBehindCopy } from "../../../model/volume/copy-state.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
-import { type CompleteStandby, findService, type Standby } from "../../../model/volume/standby.ts";
+import {
+  type CompleteStandby,
+  findService,
+  listCompleteStandbys,
+  type Standby,
+} from "../../../model/volume/standby.ts";
 import { followsVolumes } from "../../volume/copies.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
 import { explainRestoredReplica } from "../../volume/recovery.ts";
@@ -17,9 +22,10 @@ import {
   findActiveStandby,
   findChangedVolumesProblem,
   findFailoverCopy,
-  findSource,
+  findRefreshSource,
   findStandbyNodeProblem,
   getNodeName,
+  hasSameVolumes,
   isSourceLost,
   listSelectableCopies,
   type Source,
@@ -54,7 +60,7 @@ export function listReplicaStates(view: View, service: Service): readonly Replic
   if (!followsVolumes(service)) return [];
   if (![...view.standbys()].some((row) => row.serviceId === service.id || !findService(view, row))) return [];
   return listSlots(view, service).flatMap((slot) => {
-    const source = findSource(view, service, slot);
+    const source = findRefreshSource(view, service, slot);
     if (source === undefined) return [];
     const [active, copy] = [findActiveStandby(view, service, slot), findFailoverCopy(view, service, source)];
     const missing = copy === undefined ? describeMissingCopy(view, service, source) : undefined;
@@ -88,6 +94,10 @@ export function formatRestoreNote({ restoredAt }: Standby): string {
   return restoredAt === undefined
     ? ""
     : `; the copy is from before the restore at ${new Date(restoredAt).toISOString()}, so a failover undoes that restore`;
+}
+
+function hasCopyOfOtherVolumes(view: View, { id }: Service, source: Source): boolean {
+  return listCompleteStandbys(view, id, source.slot).some((copy) => !hasSameVolumes(copy, source));
 }
 
 export function findStandbyProblems(view: View, service: Service, now: Instant): readonly Problem[] {
@@ -140,7 +150,11 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     const staleAt = (copy?.capturedAt ?? active.wantedSince) + policy.maxAgeMs;
     const [overrun, slowdown] = [findOverrun(policy, active), findSlowdown(policy, active, now)];
     // A higher limit does not end the problem. Only a successful refresh does.
-    const isStalled = active.to === undefined || active.overrun !== undefined;
+    const isStalled =
+      active.to === undefined ||
+      active.overrun !== undefined ||
+      // The replica had a usable copy until its volumes changed.
+      (copy === undefined && error !== undefined && hasCopyOfOtherVolumes(view, service, source));
     const isRefreshed = now < staleAt && !isStalled && !isBlocked;
     if (isRefreshed && slowdown === undefined) return [];
     const freshState = isStalled ? "is not being refreshed" : "is refreshed less often than requested";

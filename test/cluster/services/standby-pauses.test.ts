@@ -130,6 +130,22 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
     expect(listTimes()).toEqual(before);
   }, 60_000);
 
+  test("keeps refreshing the old task's volume while an update that adds a volume is stuck", async () => {
+    const { id } = getStandby();
+    vi.spyOn(world.node("w1").engine, "create").mockRejectedValue(new Error("the container cannot be created"));
+    await cli("service", "update", "-d", "--update-order", "stop-first", "--mount-add", "src=db_new,dst=/new", "db");
+    await until("the failure", async () =>
+      /cannot be created/.test((await cli("service", "ps", "--no-trunc", "db")).stdout),
+    );
+    const before = getStandby().capturedAt;
+    await refresh();
+    expect(getStandby()).toMatchObject({ id, volumes: ["db_data"] });
+    expect(getStandby().capturedAt).toBeGreaterThan(before);
+    await cli("service", "update", "-d", "--mount-rm", "/new", "db");
+    vi.restoreAllMocks();
+    await world.untilRunningOn("db", "w1");
+  }, 60_000);
+
   test("warns about a new volume, and reuses the files of the previous copy for the next copy", async () => {
     const { id: previousId } = getStandby();
     const getInode = (id: string, generation: string): number =>

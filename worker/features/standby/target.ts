@@ -87,7 +87,7 @@ export class StandbyTarget {
   }
 
   async open(
-    { names, captureId, source, mayBeEmpty = false }: Operation<"open">,
+    { names, captureId, source, seedId, mayBeEmpty = false }: Operation<"open">,
     signal: AbortSignal,
   ): Promise<string> {
     this.#refresh = undefined;
@@ -113,8 +113,14 @@ export class StandbyTarget {
     }
     const generation = getSpare(record);
     let baseId = record?.spareCaptureId ?? "";
+    // The predecessor's copy takes the space of the second generation until this copy replaces it.
+    const generationCount = record === undefined && seedId !== undefined ? 1 : 2;
     await this.#freeSpaceOnFailure(storage, async () => {
-      await requireSpace(storage, 2 * source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0), signal);
+      await requireSpace(
+        storage,
+        generationCount * source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0),
+        signal,
+      );
       if (record !== undefined && (await prepareSpare(storage, record, signal))) baseId = record.captureId;
       for (const name of names) await mkdir(getSubdirectory(storage, generation, name), { recursive: true });
     });

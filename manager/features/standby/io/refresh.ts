@@ -283,7 +283,11 @@ export class Refresh {
 
   #requireSource(): void {
     const view = this.#port.view();
-    const problem = findSourceProblem(view, this.#service, this.#standby, (task, name) => isReader(view, task, name));
+    const problem = findSourceProblem(view, this.#service, this.#standby, {
+      mayShare: (task, name) => isReader(view, task, name),
+      // The standby is retired as soon as a task uses other volumes.
+      mayChangeVolumes: true,
+    });
     if (problem !== undefined) throw new Error(problem);
   }
 
