@@ -6,6 +6,7 @@ import type { RoutesItem } from "../../../model/http/proxy-items.ts";
 import { parseRoutes } from "../../../model/http/route.ts";
 import { accessLogQuery, proxyDrainQuery, proxyStatusQuery } from "../../../model/parse/node-queries.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../../../model/task/assignment.ts";
+import { drainTimeoutMs } from "../../../model/task/drain.ts";
 import { ProxyController, type ProxyDriver } from "./controller.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -34,6 +35,7 @@ function createController({ isRunning = false } = {}) {
     busy: new Set<string>(),
     loadingRoutes: [] as string[],
     onApply: (_isSuperseded?: () => boolean): void => undefined,
+    reload: async (): Promise<void> => undefined,
     probe: async (): Promise<readonly string[]> => [],
     aborts: [] as string[],
     applied: [] as ProxyState[],
@@ -42,6 +44,7 @@ function createController({ isRunning = false } = {}) {
   const driver: ProxyDriver = {
     async apply(state, isSuperseded) {
       fake.onApply(isSuperseded);
+      await fake.reload();
       if (fake.failure !== "") throw new Error(fake.failure);
       fake.applied.push(state);
       fake.isRunning = true;
@@ -257,6 +260,21 @@ test("reports a task as busy while the proxy can send it requests or a request i
   await update(createRoutes([]));
   expect(await query()).toEqual(["10.0.1.2"]);
   fake.busy.clear();
+  expect(await query()).toEqual([]);
+});
+
+test("reports a task as busy during a slow reload, before the leader gives up on the node", async () => {
+  const { controller, fake, update } = createController();
+  const query = () => controller.topics[proxyDrainQuery.topic]?.({ tasks: [{ id: "10.0.1.2", address: "10.0.1.2" }] });
+  await update(createRoutes(["10.0.1.2"]));
+  const reload = Promise.withResolvers<void>();
+  fake.reload = () => reload.promise;
+  controller.update(assign(createRoutes(["10.0.1.3"])));
+  const onReply = vi.fn();
+  void Promise.resolve(query()).then(onReply, onReply);
+  await vi.advanceTimersByTimeAsync(drainTimeoutMs - 1_000);
+  expect(onReply).toHaveBeenCalledWith(["10.0.1.2"]);
+  reload.resolve();
   expect(await query()).toEqual([]);
 });
 

@@ -59,6 +59,8 @@ export interface ProxyControllerOptions {
 
 /** How often the proxy's health is checked while it has routes, and how often a failed update is retried. */
 const checkIntervalMs = 2_000;
+/** The leader stops waiting for a node that is silent for `drainTimeoutMs`, so a node with a slow proxy replies earlier. */
+const drainReplyMs = drainTimeoutMs - 2_000;
 /**
  * Limits on the rejections and routes that are listed in the node description. The limits keep the description well below
  * the maximum size that the leader accepts.
@@ -285,10 +287,21 @@ export class ProxyController {
   /**
    * Returns the tasks that still have requests in progress, or that can still receive new requests from the proxy. The
    * second case occurs if the leader's drain request arrives before the assignments that remove the task from the
-   * proxy.
+   * proxy, or if the proxy is slow to apply them.
    */
-  async #listBusyTasks({ tasks }: ProxyDrainRequest): Promise<readonly TaskId[]> {
-    await withTimeout(drainTimeoutMs, this.#options.signal, (signal) => abortable(this.#job.request(), signal));
+  #listBusyTasks(request: ProxyDrainRequest): Promise<readonly TaskId[]> {
+    return withTimeout(drainReplyMs, this.#options.signal, async (signal) => {
+      try {
+        await abortable(this.#job.request(), signal);
+        return await abortable(this.#readBusyTasks(request), signal);
+      } catch (error) {
+        if (!signal.aborted) throw error;
+        return request.tasks.map(({ id }) => id);
+      }
+    });
+  }
+
+  async #readBusyTasks({ tasks }: ProxyDrainRequest): Promise<readonly TaskId[]> {
     if (!this.#hasLeaderAssignments || this.#lastAttemptedAssignments === undefined) return tasks.map(({ id }) => id);
     const routedTaskIds = listRoutedTasks(this.#lastAttemptedAssignments);
     const busyAddresses = await this.#driver?.listBusyAddresses();
