@@ -43,8 +43,9 @@ async function upload(context: ClientContext, stack: string, body: DeployBody): 
   if (parts.length === 1) return postRevision(context, stack, "deploy", body);
   for (let uploads = 1; ; uploads += 1) {
     const Parts: string[] = [];
+    const options = { query: { upload: crypto.randomUUID() }, signal };
     for (const part of parts)
-      Parts.push((await api.post<StackPartResponse>(`${getStackPath(stack)}/parts`, { body: part, signal })).ID);
+      Parts.push((await api.post<StackPartResponse>(`${getStackPath(stack)}/parts`, { ...options, body: part })).ID);
     const remainder: DeployBody = { ...body, Services: [], Secrets: [], Configs: [], Parts };
     try {
       return await postRevision(context, stack, "deploy", remainder);

@@ -526,6 +526,14 @@ test("returns the accepted revision when a client repeats a request whose parts 
   expect([first.Revision, cluster.states]).toEqual([1, ["succeeded"]]);
 });
 
+test.each([true, false])("deploys a restricted user's new preview from parts (dry run: %s)", async (DryRun) => {
+  const client = new StackClient(cluster.world, deployer, "shop--pr1");
+  const { ID } = await client.send<{ ID: string }>("parts", { Services: client.toServices({ web: "" }) });
+  client.headers = { "idempotency-key": "0123456789abcdef" };
+  const { Changes } = await client.deploy({}, { Parts: [ID], Preview: {}, DryRun });
+  expect(Changes).toContainEqual(expect.objectContaining({ Name: "shop--pr1_web", Effect: "create" }));
+});
+
 describe("specs that need several Raft entries", () => {
   const env = Array.from({ length: 9 }, (_, index) => `V${index}=${"x".repeat(100_000)}`);
   const file = Object.fromEntries(Array.from({ length: 16 }, (_, index) => [`s${index}`, `replicas=0 env=${env}`]));

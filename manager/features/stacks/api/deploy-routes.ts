@@ -57,9 +57,8 @@ async function addPart(manager: ManagerBackend, call: Call): Promise<ApiResponse
   if (preview === undefined || !coversPreview(call.caller, preview))
     requireStackAccess(call.caller, getIdParameter(call));
   await runInSlices(stopOnAbort(parseContent(readDocument(contentSchema, readJson(call))), call.signal));
-  const ID = manager
-    .getComponent(createPartStore)
-    .add({ stack: getIdParameter(call), user: call.caller.name }, call.body);
+  const upload = { stack: getIdParameter(call), user: call.caller.name, uploadId: call.query.get("upload") ?? "" };
+  const ID = manager.getComponent(createPartStore).add(upload, call.body);
   return json(201, { ID } satisfies StackPartResponse);
 }
 
@@ -68,7 +67,8 @@ async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse>
   const options = parseOptions(call, request);
   const [{ id, requestKey }, { Parts = [] }] = [options, request];
   // The first attempt has consumed the parts. With new parts, the client's retry would count as another deploy.
-  if (Parts.length > 0 && requestKey !== undefined) {
+  // A caller's access does not cover a preview that does not exist yet, but such a preview has no earlier attempt.
+  if (Parts.length > 0 && requestKey !== undefined && coversStack(call.caller, id)) {
     const { stack, warnings } = await manager.submit({ kind: "findStackRequest", id, requestKey }, call.signal);
     if (stack !== undefined) return json(200, { ...stack, Warnings: warnings } satisfies StackDeployResponse);
   }

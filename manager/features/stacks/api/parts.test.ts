@@ -9,11 +9,11 @@ const [shop, blog] = [
 ];
 const count = async (bodies: readonly Uint8Array[]): Promise<number> => bodies.length;
 
-function createFullStore(): readonly [PartStore, readonly string[]] {
+function createFullStore(owner = shop): readonly [PartStore, readonly string[]] {
   const controller = new AbortController();
   onTestFinished(() => controller.abort());
   const store = new PartStore(() => 4 * mebibyte, controller.signal);
-  return [store, [1, 2, 3, 4].map(() => store.add(shop, body))];
+  return [store, [1, 2, 3, 4].map(() => store.add(owner, body))];
 }
 
 test.each([
@@ -49,9 +49,25 @@ test("gives a stack no further share for its previews", () => {
   expect(() => store.add({ ...shop, stack: "shop--pr1" }, body)).toThrow("is full (4 MiB");
 });
 
+test.each([
+  ["a cancelled upload of the same user", shop, { ...shop, uploadId: "retry" }],
+  ["another user's older upload", shop, { ...shop, user: "other" }],
+  ["a preview's upload", { ...shop, stack: "shop--pr1" }, shop],
+  ["another preview's older upload", { ...shop, stack: "shop--pr1" }, { ...shop, stack: "shop--pr2" }],
+])("makes room by dropping %s", async (_, older, newer) => {
+  const [store] = createFullStore(older);
+  const ids = [1, 2, 3].map(() => store.add(newer, body));
+  expect(() => store.add(older, body)).toThrow("is full (4 MiB");
+  ids.push(store.add(newer, body));
+  expect(() => store.add(newer, body)).toThrow("is full (4 MiB");
+  expect(await store.use(newer, ids, count)).toBe(4);
+});
+
 test("counts the parts of a deploy until the deploy has ended", async () => {
   const [store, ids] = createFullStore();
-  await store.use(shop, ids, async () => expect(() => store.add(shop, body)).toThrow("is full"));
+  await store.use(shop, ids, async () =>
+    expect(() => store.add({ ...shop, uploadId: "next" }, body)).toThrow("is full"),
+  );
   expect(await store.use(shop, [store.add(shop, body)], count)).toBe(1);
 });
 

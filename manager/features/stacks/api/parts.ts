@@ -15,7 +15,12 @@ interface Owner {
   readonly user: string;
 }
 
-interface Part extends Owner {
+interface Upload extends Owner {
+  /** Chosen by the client, and equal for all parts of one attempt. */
+  readonly uploadId?: string;
+}
+
+interface Part extends Upload {
   readonly id: string;
   /** Parsed JSON would take several times as much memory. */
   readonly body: Uint8Array;
@@ -50,8 +55,8 @@ export class PartStore {
     signal.addEventListener("abort", () => this.#parts.clear());
   }
 
-  add(owner: Owner, body: Uint8Array): string {
-    const part = { ...owner, id: randomUUID(), body, isInUse: false };
+  add(upload: Upload, body: Uint8Array): string {
+    const part = { ...upload, id: randomUUID(), body, isInUse: false };
     for (const { id } of this.#selectEvictions(part)) this.#parts.delete(id);
     this.#parts.set(part.id, part);
     this.#expire(part.id);
@@ -88,16 +93,20 @@ export class PartStore {
     const share = bytesMax / stacks.size;
     let excess = countBytes(all) - bytesMax;
     const evicted: Part[] = [];
-    if (countBytes(stacks.get(getShareName(added)) ?? []) <= share)
-      for (const parts of stacks.values()) {
-        let surplus = countBytes(parts) - share;
-        for (const part of parts.filter(({ isInUse }) => !isInUse)) {
-          if (excess <= 0 || surplus <= 0) break;
-          evicted.push(part);
-          excess -= countBytes([part]);
-          surplus -= countBytes([part]);
-        }
+    /** Returns whether the remaining parts fit into their share. */
+    const shrink = (parts: readonly Part[], candidates: readonly Part[]): boolean => {
+      let surplus = countBytes(parts) - share;
+      for (const part of candidates.filter(({ isInUse }) => !isInUse)) {
+        if (excess <= 0 || surplus <= 0) break;
+        evicted.push(part);
+        excess -= countBytes([part]);
+        surplus -= countBytes([part]);
       }
+      return surplus <= 0;
+    };
+    const own = stacks.get(getShareName(added)) ?? [];
+    if (shrink(own, listReplaceableParts(own, added)))
+      for (const parts of stacks.values()) if (parts !== own) shrink(parts, parts);
     if (excess <= 0) return evicted;
     throw new SkeinError("BUSY", {
       queue: `the leader's buffer for the large deploys of stack ${added.stack}`,
@@ -113,6 +122,18 @@ export class PartStore {
 /** Previews use their parent's share, because a user can invent any number of their names. */
 function getShareName({ stack }: Owner): string {
   return splitPreviewStack(stack)?.parent ?? stack;
+}
+
+/**
+ * Returns the parts in its own share that a new part may replace. The leader cannot tell whether a client has given up,
+ * so a newer upload takes precedence over older uploads. However, a stack always takes precedence over its previews.
+ */
+function listReplaceableParts(parts: readonly Part[], added: Part): readonly Part[] {
+  const isPreview = ({ stack }: Part): boolean => splitPreviewStack(stack) !== undefined;
+  const start = parts.findIndex(
+    ({ stack, user, uploadId }) => stack === added.stack && user === added.user && uploadId === added.uploadId,
+  );
+  return parts.filter((part, index) => (isPreview(part) === isPreview(added) ? index < start : isPreview(part)));
 }
 
 function countBytes(parts: readonly Part[]): number {
