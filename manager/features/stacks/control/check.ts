@@ -24,6 +24,7 @@ import { rejectRenamedWriters } from "../../../volume/writers.ts";
 import { findStackService, listServices } from "../history.ts";
 import { runsOnDeploy } from "../jobs.ts";
 import { mapNetworks, toRecordedSpec } from "../recorded-spec.ts";
+import { summarize } from "../warnings/summarize.ts";
 import { compareStates } from "../warnings/transition.ts";
 import { listCostNotes, listWarnings } from "../warnings/warnings.ts";
 import { resolveFiles, storeFiles, withoutDraftIds } from "./files.ts";
@@ -67,6 +68,9 @@ export interface CheckResult extends Pick<DeployOrder, "steps" | "laterReleases"
   readonly changes: readonly StackObjectChange[];
   readonly report: Pick<StackDeployResponse, "Warnings" | "Notes" | "Confirmations" | "AtRisk">;
 }
+
+/** The revision stores its warnings, and has to fit into one Raft entry. */
+const warningsMax = 1_000;
 
 /** Validates and authorizes a whole revision by executing all of its steps in nested drafts. `draft` stays unchanged. */
 export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): Pausable<CheckResult> {
@@ -123,6 +127,7 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
     notes.push(`to roll back everything but ${atRisk.join(", ")}, run: ${command}`);
   }
 
+  const allWarnings = [...new Set([...final.warnings, ...warnings, ...files.warnings])];
   const services = yield* mapPausably(requested, (service) => describeService(draft, outcome, service, proposal));
   const Details = [rollbackTo === undefined ? "not in the file" : `not in revision ${rollbackTo}`];
   const changes: readonly StackObjectChange[] = [
@@ -142,7 +147,13 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
     laterReleases: order.laterReleases,
     changes,
     report: {
-      Warnings: [...new Set([...confirmations, ...final.warnings, ...warnings, ...files.warnings, ...notes])],
+      Warnings: [
+        ...new Set([
+          ...confirmations,
+          ...summarize(allWarnings, warningsMax, (count) => `${count} more warnings are not shown`),
+          ...notes,
+        ]),
+      ],
       ...(notes.length > 0 && { Notes: notes }),
       ...(confirmations.length > 0 && { Confirmations: confirmations }),
       ...(atRisk.length > 0 && { AtRisk: atRisk }),

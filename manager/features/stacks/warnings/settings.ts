@@ -3,7 +3,11 @@ import { accessKeys, getRouteLabel, parseStoredRoutes } from "../../../../model/
 import { getNodeVolumeSources } from "../../../../model/labels/volume-affinity.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { listRemovedSettings, listSettings } from "../../../../model/stack/removed-settings.ts";
+import { summarize } from "./summarize.ts";
 import type { Transition } from "./transition.ts";
+
+/** A service can have 3,200 URLs, which would bury the other warnings. */
+const namedRoutesMax = 20;
 
 /** Names the routes, access restrictions, backups, standby copies and release commands that the stack loses. */
 export function* listLostSettings({ services, changed }: Transition): Pausable<readonly string[]> {
@@ -29,9 +33,14 @@ export function* listLostSettings({ services, changed }: Transition): Pausable<r
       const subjects = listSubjects(before.spec, setting);
       return subjects.length === 0 || subjects.some((subject) => unserved.has(subject));
     });
-    return [...lost, ...(after === undefined ? [] : listLostRestrictions(before.spec, after.spec))].map(
-      (setting) => `Removing ${setting} from service ${name}`,
+    const { routes = [], others = [] } = Object.groupBy(lost, (each) =>
+      each.startsWith("route ") ? "routes" : "others",
     );
+    return [
+      ...summarize(routes, namedRoutesMax, (count) => `${count} more routes`),
+      ...others,
+      ...(after === undefined ? [] : listLostRestrictions(before.spec, after.spec)),
+    ].map((setting) => `Removing ${setting} from service ${name}`);
   });
 }
 

@@ -330,6 +330,19 @@ test.each([route("a"), `${route("a")} skein.http.path=/api skein.http.tls=intern
   },
 );
 
+test("counts the removed routes and the warnings that would not fit into a revision", async () => {
+  const hosts = Array.from({ length: 100 }, (_, index) => `h${index}.test`);
+  const toService = (path: number) => `replicas=0 skein.http.host=${hosts} skein.http.port=80 skein.http.path=/${path}`;
+  await cluster.deploy(Object.fromEntries(Array.from({ length: 51 }, (_, index) => [`s${index}`, toService(index)])));
+  const warnings = await preview({ web: "" }, { Prune: true });
+  expect([warnings.length, warnings[18], warnings[19], warnings.at(-1)]).toEqual([
+    1_000,
+    "Removing route h18.test/0 from service shop_s0",
+    "Removing 81 more routes from service shop_s0",
+    "21 more warnings are not shown",
+  ]);
+});
+
 describe("history", () => {
   const deployTag = (tag: string | number, Atomic = false) =>
     cluster.deploy({ api: "", web: `image=web:${tag}` }, { Atomic, Message: `v${tag}` });
