@@ -1,4 +1,5 @@
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
+import { invalid } from "../../../base/error.ts";
 import { getVersion } from "../../../base/kept-services.ts";
 import type { StackFile } from "./test/client.ts";
 import { StackCluster } from "./test/cluster.ts";
@@ -21,6 +22,22 @@ async function failAtomically(file: StackFile, options = {}): Promise<string> {
 
 const findTask = (key: string) => cluster.runningTasks.find(({ serviceName }) => serviceName === `shop_${key}`);
 const getReplicas = (key: string) => cluster.getService(key).spec.Mode.Replicated?.Replicas;
+
+test("ends the revision if its automatic rollback does not fit into a Raft entry", async () => {
+  await cluster.deploy({ web: "" });
+  await cluster.admin.deploy({ web: "image=web:bad" }, { Atomic: true });
+  const turn = cluster.world.turn.bind(cluster.world);
+  vi.spyOn(cluster.world, "turn").mockImplementation((commands, ...rest) =>
+    commands.some((each) => each.kind === "advanceStack" || (each.kind === "failStackRevision" && !each.skipsRollback))
+      ? { ...turn([]), results: [invalid("too large")] }
+      : turn(commands, ...rest),
+  );
+  await cluster.finish();
+  expect(await cluster.admin.inspect(2)).toMatchObject({
+    State: "failed",
+    Error: "the revision could not continue, and was not rolled back: too large",
+  });
+});
 
 describe("a service with data", () => {
   test.each([

@@ -32,7 +32,14 @@ type StackCommand =
   /** Sent by the controller after a leader change or a clock jump, so that such time does not count as waiting. */
   | { readonly kind: "restartStackTimeout"; readonly id: string }
   /** Sent by the controller if the planner has rejected the result of a step. */
-  | { readonly kind: "failStackRevision"; readonly id: string; readonly revision: number; readonly error: string }
+  | {
+      readonly kind: "failStackRevision";
+      readonly id: string;
+      readonly revision: number;
+      readonly error: string;
+      /** Set if the planner has also rejected the automatic rollback, for example because it exceeds a Raft entry. */
+      readonly skipsRollback?: true;
+    }
   /** Drops the history of a stack whose services are removed in the same command. */
   | { readonly kind: "forgetStack"; readonly id: string }
   /** A step of the rollback to the stack's revision `to`. */
@@ -110,10 +117,11 @@ export const commands: CommandTable<StackCommand> = {
     access: "admin",
     audit: "none",
     isCompound: true,
-    *apply(draft, { id, revision: number, error }, context) {
+    *apply(draft, { id, revision: number, error, skipsRollback }, context) {
       const revision = findUnfinishedRevision(draft.stack(id));
-      if (revision?.number === number)
-        yield* endRevision(draft, getDeploy(draft, id, revision), { kind: "end", state: "failed", error }, context);
+      if (revision?.number !== number) return done;
+      if (skipsRollback) putRevision(draft, id, { ...revision, state: "failed", finishedAt: context.now, error });
+      else yield* endRevision(draft, getDeploy(draft, id, revision), { kind: "end", state: "failed", error }, context);
       return done;
     },
   },

@@ -1,5 +1,6 @@
 import { never } from "../../../../base/clock.ts";
 import { SkeinError } from "../../../../base/error.ts";
+import type { Command } from "../../../../model/cluster/command.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
@@ -78,12 +79,23 @@ export function createStackController(port: LeaderPort): Controller {
 
 async function advance({ submit }: LeaderPort, stack: Stack, signal: AbortSignal): Promise<void> {
   const { id } = stack;
-  try {
-    await submit({ kind: "advanceStack", id }, signal);
-  } catch (error) {
-    const revision = findUnfinishedRevision(stack)?.number;
-    // The planner would reject the same step again, for example because a node has no free ports.
-    if (!(error instanceof SkeinError) || error.http === 503 || revision === undefined) throw error;
-    await submit({ kind: "failStackRevision", id, revision, error: error.message }, signal);
-  }
+  const revision = findUnfinishedRevision(stack)?.number;
+  if (revision === undefined) return void (await submit({ kind: "advanceStack", id }, signal));
+  // The planner would reject the same command again, for example because a node has no free ports.
+  const findRejection = async (command: Command): Promise<string | undefined> => {
+    try {
+      await submit(command, signal);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof SkeinError) || error.http === 503) throw error;
+      return error.message;
+    }
+  };
+  const stepError = await findRejection({ kind: "advanceStack", id });
+  if (stepError === undefined) return;
+  const failure = { kind: "failStackRevision", id, revision, error: stepError } as const;
+  const rollbackError = await findRejection(failure);
+  if (rollbackError === undefined) return;
+  const error = `the revision could not continue, and was not rolled back: ${rollbackError}`;
+  await submit({ ...failure, error, skipsRollback: true }, signal);
 }
