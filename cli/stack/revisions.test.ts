@@ -131,6 +131,24 @@ test("exits with code 1 when a newer deploy supersedes it", async () => {
   expect(getImages()).toBe("api:3,web:3");
 });
 
+test("does not report the stack as removed if a large revision has pushed its own out of the history", async () => {
+  const deployLarge = (version: number, flags = "") => {
+    const environment = Array.from({ length: 9 }, (_, index) => `V${index}=${`${version}`.repeat(100_000)}`);
+    const service = JSON.stringify({ image: "web:1", environment });
+    const aliases = [1, 2, 3, 4].map((index) => `  s${index}: *service\n`).join("");
+    writeFileSync(join(directory, "compose.yml"), `services:\n  s0: &service ${service}\n${aliases}`);
+    return run(`stack deploy --resolve-image=never shop ${flags}`.trim());
+  };
+  cluster.pauseTasks();
+  const outcome = deployLarge(1);
+  await cluster.pauseUntilServiceExists("shop_s0");
+  await deployLarge(2, "-d");
+  expect(await outcome).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("revision 1 of stack shop was replaced by revision 2"),
+  });
+}, 60_000);
+
 test("lists the revision of each service after a failure", async () => {
   await deploy(1);
   const { outcome } = await startStuckDeploy(2);

@@ -1,5 +1,5 @@
 import type { StackRevisionDetails, StackServiceStatus } from "../../model/stack/api.ts";
-import { ApiError, UnavailableError } from "../api/api.ts";
+import { ApiError, ignoreNotFound, UnavailableError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import type { Convergence } from "../service/convergence.ts";
@@ -10,7 +10,7 @@ import { createPoller, getTimeoutMs } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Progress, type WaitTimer, waitFor } from "../wait.ts";
 import type { RevisionOptions } from "./request.ts";
-import { getStackPath } from "./revisions.ts";
+import { getStackPath, listRevisions } from "./revisions.ts";
 
 const maxPollMs = 30_000;
 /** Managers delay their responses during a leader election. */
@@ -123,6 +123,12 @@ export class RevisionWatcher {
     } catch (error) {
       if (deadline.aborted && !signal.aborted) throw new UnavailableError("request timed out", { isUnapplied: true });
       if (!(error instanceof ApiError) || error.status !== 404) throw error;
+      // The history has a size limit, so one large revision can push out the revision that it supersedes.
+      const later = (await ignoreNotFound(listRevisions(api, this.#stack)))?.find((each) => each.Number > this.#number);
+      if (later !== undefined)
+        throw new CliError(
+          `revision ${this.#number} of stack ${this.#stack} was replaced by revision ${later.Number}, and is no longer in the history. To check the stack, run: skein stack history ${this.#stack}`,
+        );
     }
     throw new CliError(`stack ${this.#stack} was removed before revision ${this.#number} had finished`);
   }
