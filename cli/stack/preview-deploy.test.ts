@@ -93,6 +93,17 @@ test("removes a preview with one command", async () => {
   expect([...cluster.world.state.secrets()].map(({ spec }) => spec.Name)).toEqual(["shop_key"]);
 });
 
+test("names the previews that count toward the limit although their deploy was rejected", async () => {
+  writePreviewFile('ports: ["8080:80"]');
+  expect((await deploy("--preview pr0")).exitCode).toBe(1);
+  for (let number = 1; number < 50; number += 1)
+    cluster.world.mustRun({ kind: "reservePreview", id: `shop--pr${number}`, options: {} });
+  writePreviewFile();
+  expect((await deploy("--preview new")).stderr).toMatch(/limit of 50 previews.* not been deployed: shop--pr0 /);
+  await run("stack rm shop--pr0");
+  expect((await deploy("--preview new")).exitCode).toBe(0);
+});
+
 test("lists a preview whose services have been removed, because its data remains", async () => {
   await deploy("--preview pr42");
   await run("service rm shop--pr42_web shop--pr42_db shop--pr42_invoices");

@@ -140,10 +140,15 @@ function create(draft: Draft, stack: string, now: Instant): Preview {
   rejectOldManagers(draft);
   requireUnusedName(draft, stack);
   const siblings = [...draft.stacks()].filter(({ preview }) => preview?.parent === parent && !preview.removal);
-  if (siblings.length >= previewsPerStackMax)
+  if (siblings.length >= previewsPerStackMax) {
+    // `stack ls` does not list these previews.
+    const reserved = siblings.filter(({ preview }) => preview?.lifetimeMs === undefined).map(({ id }) => id);
+    const hint =
+      reserved.length === 0 ? "" : `. These previews count, but have not been deployed: ${reserved.join(" ")}`;
     throw precondition(
-      `stack ${parent} has reached the limit of ${previewsPerStackMax} previews: remove one with "skein stack rm"`,
+      `stack ${parent} has reached the limit of ${previewsPerStackMax} previews: remove one with "skein stack rm"${hint}`,
     );
+  }
   return { id: `${stack}@${now}`, parent, renewedAt: now, expiresAt: now };
 }
 
