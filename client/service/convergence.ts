@@ -39,6 +39,7 @@ type ConvergenceStatus =
 
 export interface Convergence {
   readonly name: string;
+  readonly hasRoutes?: boolean;
   /** The number of tasks that are running or, for a job, complete. */
   readonly running: number;
   readonly desired: number;

@@ -12,6 +12,7 @@ import { type Convergence, computeConvergence, isStopped, type WaitTarget } from
 import { FailureReporter } from "./failure-reporter.ts";
 import { listServicesLoadingUsers, withLoadingUsers } from "./loading-users.ts";
 import { describeUnconvergedService, formatProgressChanges, renderProgress } from "./progress.ts";
+import { hasRouteLabels, waitForProxies } from "./proxy-updates.ts";
 import { printReleaseLog } from "./release-log.ts";
 import { createRollbackTracker } from "./rollback-tracker.ts";
 
@@ -54,6 +55,9 @@ export async function waitForServices(
   if (outage !== undefined || states.some((state) => state !== "converged"))
     return reportTimeout(context, { views, states, outage }, getTimeoutMs(options));
   if (options.skipsMonitor === true) return 0;
+  const service = views.flatMap(({ name, hasRoutes }) => (hasRoutes === true ? [name] : []));
+  if (service.length > 0)
+    await waitForProxies(context, { service }, { quiet: options.quiet, timeoutMs: getTimeoutMs(options) });
   printTaskWarnings(context, views);
   const minorities = views.filter((_, index) => targets[index]?.hasLostMajority === true);
   for (const { name } of minorities)
@@ -222,7 +226,8 @@ export function createPoller(
         tasks: serviceTasks,
         nodes: [...nodesById.values()],
       });
-      return loadingIds.includes(target.id) ? withLoadingUsers(view) : view;
+      const routedView = hasRouteLabels(service.Spec.Labels) ? { ...view, hasRoutes: true } : view;
+      return loadingIds.includes(target.id) ? withLoadingUsers(routedView) : routedView;
     });
   };
   return () =>

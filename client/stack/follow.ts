@@ -8,7 +8,7 @@ import { describePending, printFailureCause } from "./failure-report.ts";
 import { describeCanaryPause, describeRecovery } from "./recovery.ts";
 import type { RevisionOptions } from "./request.ts";
 import { formatResultTable } from "./result-table.ts";
-import { checkRouteAuth } from "./route-auth.ts";
+import { checkRoutes } from "./route-checks.ts";
 import { printWarnings } from "./warnings.ts";
 import { RevisionWatcher } from "./watcher.ts";
 
@@ -60,7 +60,7 @@ export async function followRevision(
     reportKeptImages(
       context,
       services.map(({ Name, KeptImage }) => ({ id: Name, keptImage: KeptImage })),
-    ) || (options.detach === true ? 0 : await checkRouteAuth(context, subject, names));
+    ) || (options.detach === true ? 0 : await checkRoutes(context, subject, names));
   // The services that a request leaves alone have a remark.
   const requested = services.filter(({ Effect, Details }) => Effect === "keep" && Details.length === 0);
   terminal.print(

@@ -84,6 +84,12 @@ export interface RouteTask {
   readonly Address: string;
 }
 
+/** An item of `GET /skein/v1/routes/pending`. */
+export interface PendingProxy {
+  readonly NodeID: string;
+  readonly Hostname: string;
+}
+
 /** The response of `GET /skein/v1/routes/traffic`. */
 export interface TrafficResponse {
   /**

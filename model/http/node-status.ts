@@ -18,6 +18,11 @@ export interface AccessLogRequest {
   readonly limit: number;
 }
 
+export interface ProxyUpdateRequest {
+  /** The minimum version of each service. */
+  readonly services: readonly { readonly id: string; readonly version: number }[];
+}
+
 export interface TaskTrafficRequest {
   readonly serviceId: string;
 }

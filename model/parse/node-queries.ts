@@ -9,6 +9,7 @@ import type {
   AccessLogEntry,
   AccessLogRequest,
   ProxyStatus,
+  ProxyUpdateRequest,
   TaskTraffic,
   TaskTrafficRequest,
 } from "../http/node-status.ts";
@@ -71,6 +72,8 @@ export const healthOutputQuery = new NodeQuery<TaskId, { readonly output: string
 );
 
 export const proxyStatusQuery = new NodeQuery<null, ProxyStatus, ParsedProxyStatus>("proxyStatus", parseProxyStatus);
+/** Returns whether the proxy has applied these versions of the services' routes. */
+export const proxyUpdateQuery = new NodeQuery<ProxyUpdateRequest, boolean>("proxyUpdate", (json) => json === true);
 /** Returns the oldest entry first. */
 export const accessLogQuery = new NodeQuery<AccessLogRequest, readonly AccessLogEntry[]>("accessLog", parseAccessLog);
 /** Returns one entry per route and task. */

@@ -36,7 +36,8 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/stacks/{}/revisions  GET /skein/v1/stacks/{}/revisions/{}  GET /skein/v1/stacks/{}/revisions/{}/specs
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
-    GET /skein/v1/routes   GET /skein/v1/routes/inspect   GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log
+    GET /skein/v1/routes   GET /skein/v1/routes/inspect   GET /skein/v1/routes/pending
+     GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log
     GET /skein/v1/services/{}/move                 GET /skein/v1/services/{}/operations
     GET /skein/v1/services/{}/failover             GET /skein/v1/standbys
     GET /skein/v1/standby-copies

@@ -40,6 +40,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/ingress/ca": () => ["/skein/v1/ingress/ca"],
   "/skein/v1/routes": () => ["/skein/v1/routes"],
   "/skein/v1/routes/inspect": () => ["/skein/v1/routes/inspect?url=http://shop.test", "/skein/v1/routes/inspect"],
+  "/skein/v1/routes/pending": () => ["/skein/v1/routes/pending"],
   "/skein/v1/routes/traffic": () => ["/skein/v1/routes/traffic"],
   // This route has no example request, because the services in this test have no HTTP routes.
   "/skein/v1/services/:id/access-log": () => [],
@@ -116,6 +117,7 @@ const leaderOnly = [
   "/skein/v1/nodes/:id/logs",
   "/skein/v1/nodes/:id/outage",
   "/skein/v1/nodes/:id/usage",
+  "/skein/v1/routes/pending",
   "/skein/v1/routes/traffic",
   "/skein/v1/services/:id/access-log",
   "/skein/v1/services/:id/explain",

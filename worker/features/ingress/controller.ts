@@ -13,6 +13,7 @@ import {
   getEndTime,
   type ProxyHealth,
   type ProxyStatus,
+  type ProxyUpdateRequest,
   type Rejection,
 } from "../../../model/http/node-status.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
@@ -21,6 +22,7 @@ import {
   accessLogQuery,
   proxyDrainQuery,
   proxyStatusQuery,
+  proxyUpdateQuery,
   taskTrafficQuery,
 } from "../../../model/parse/node-queries.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
@@ -61,6 +63,8 @@ export interface ProxyControllerOptions {
 const checkIntervalMs = 2_000;
 /** The leader stops waiting for a node that is silent for `drainTimeoutMs`, so a node with a slow proxy replies earlier. */
 const drainReplyMs = drainTimeoutMs - 2_000;
+/** How long the reply to a deploy waits for an update, which saves the client another poll. */
+const updateReplyMs = 1_000;
 /**
  * Limits on the rejections and routes that are listed in the node description. The limits keep the description well below
  * the maximum size that the leader accepts.
@@ -97,6 +101,7 @@ export class ProxyController {
   /** Handlers for the leader's queries. The casts are safe because the leader serialized the same types. */
   readonly topics: Topics = {
     ...proxyStatusQuery.handle(() => this.#getStatus()),
+    ...proxyUpdateQuery.handle((request) => this.#hasApplied(request)),
     ...accessLogQuery.handle((request) => this.#getAccessLog(request)),
     ...taskTrafficQuery.handle(async ({ serviceId }) => (await this.#driver?.getTaskTraffic(`${serviceId}/`)) ?? []),
     ...proxyDrainQuery.handle((request) => this.#listBusyTasks(request)),
@@ -269,6 +274,21 @@ export class ProxyController {
     const statistics = this.#hasRoutes ? await this.#driver?.getStatistics() : undefined;
     const acmeThumbprint = this.#acmeThumbprint;
     return { routes: Object.fromEntries(statistics ?? []), ...(acmeThumbprint !== undefined && { acmeThumbprint }) };
+  }
+
+  /** A failed update counts as applied, because the proxy's health reports the failure. */
+  async #hasApplied({ services }: ProxyUpdateRequest): Promise<boolean> {
+    const isApplied = (): boolean =>
+      services.every(({ id, version }) => {
+        const item = this.#lastAttemptedAssignments?.get(`routes/${id}`);
+        return item?.kind === "routes" && (item.version ?? 0) >= version;
+      });
+    if (isApplied()) return true;
+    // The timeout only means that the update is still running.
+    await withTimeout(updateReplyMs, this.#options.signal, (signal) => abortable(this.#job.idle(), signal)).catch(
+      () => undefined,
+    );
+    return isApplied();
   }
 
   async #getAccessLog({

@@ -1,8 +1,10 @@
 import { SkeinError } from "../../../../base/error.ts";
 import { accessLogTailMax, type RouteSummary, routeStatuses } from "../../../../model/api/route-responses.ts";
+import type { View } from "../../../../model/cluster/view.ts";
 import { getRouteId } from "../../../../model/http/route.ts";
 import { getStackName } from "../../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
+import type { Service } from "../../../../model/service/service.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { matchesAny, parseEnumFilter, readFilters } from "../../../api/filters.ts";
@@ -10,6 +12,7 @@ import { jsonList } from "../../../api/http/json-list.ts";
 import { parseTimestamp } from "../../../api/http/query.ts";
 import { findService, listVisibleServices } from "../../../api/rows.ts";
 import { fetchAccessLog } from "./access-log.ts";
+import { listPendingProxies } from "./pending.ts";
 import { summarizeRoutes } from "./summary.ts";
 import { TrafficSampler } from "./traffic.ts";
 
@@ -27,6 +30,7 @@ export function httpRoutingRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/skein/v1/routes", "view", listRoutes),
     readRoute("/skein/v1/routes/inspect", "view", inspect),
+    { method: "GET", path: "/skein/v1/routes/pending", role: "view", handle: getPendingProxies },
     { method: "GET", path: "/skein/v1/routes/traffic", role: "view", handle: getTraffic },
     { method: "GET", path: "/skein/v1/services/:id/access-log", role: "view", handle: getAccessLog },
   ];
@@ -37,18 +41,26 @@ async function listRoutes(rows: ReadBackend, { query }: Call): Promise<ApiRespon
   const statuses = parseEnumFilter(filters, "status", routeStatuses);
   const tlsKinds = parseEnumFilter(filters, "tls", ["auto", "internal", "off", "secret"]);
   const view = rows.view();
-  const services = listVisibleServices(view).filter(
-    ({ id, spec }) =>
-      matchesAny(filters, "service", (key) => key === id || key === spec.Name) &&
-      matchesAny(filters, "stack", (stack) => stack === getStackName(spec.Labels)),
-  );
-  const routes = summarizeRoutes(view, services, rows.now()).filter(
+  const routes = summarizeRoutes(view, selectServices(view, filters), rows.now()).filter(
     (route) =>
       matchesAny(filters, "host", (host) => listHosts(route).includes(host.toLowerCase())) &&
       (statuses.length === 0 || statuses.includes(route.Status)) &&
       (tlsKinds.length === 0 || tlsKinds.includes(route.TLS)),
   );
   return jsonList(routes, (route) => route);
+}
+
+function selectServices(view: View, filters: ReturnType<typeof readFilters>): readonly Service[] {
+  return listVisibleServices(view).filter(
+    ({ id, spec }) =>
+      matchesAny(filters, "service", (key) => key === id || key === spec.Name) &&
+      matchesAny(filters, "stack", (stack) => stack === getStackName(spec.Labels)),
+  );
+}
+
+async function getPendingProxies(manager: ManagerBackend, { query }: Call): Promise<ApiResponse> {
+  const services = selectServices(manager.view(), readFilters(query, ["service", "stack"]));
+  return json(200, await listPendingProxies(manager, services));
 }
 
 function listHosts({ URLs, RedirectFrom }: RouteSummary): readonly string[] {

@@ -91,6 +91,7 @@ function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificat
     serviceId: id,
     serviceName: spec.Name,
     createdAt: meta.createdAt,
+    version: meta.version,
     replicas: getServiceSettings(spec).isStopped ? 0 : replicas,
     routes,
     ...(secondaries.length > 0 && { secondaries: secondaries.sort() }),

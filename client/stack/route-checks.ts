@@ -2,6 +2,7 @@ import type { RouteSummary } from "../../model/api/route-responses.ts";
 import { encodeFilters } from "../api/filters.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
+import { hasRouteLabels, waitForProxies } from "../service/proxy-updates.ts";
 import { getTimeoutMs } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Progress, waitFor } from "../wait.ts";
@@ -9,17 +10,20 @@ import type { RevisionOptions } from "./request.ts";
 import { listStackServices } from "./services.ts";
 
 /**
- * Waits until the proxies have loaded the basic authentication secrets of the named services. Returns exit code 1 if a
- * route has tasks, but its `forward-auth` service cannot respond.
+ * Waits until the proxies have applied the routes of the named services, and loaded their basic authentication secrets.
+ * Returns exit code 1 if a route has tasks, but its `forward-auth` service cannot respond.
  */
-export async function checkRouteAuth(
+export async function checkRoutes(
   context: ClientContext,
   { stack, options }: { readonly stack: string; readonly options: RevisionOptions },
   names: readonly string[],
 ): Promise<number> {
   const { api, terminal } = context;
-  const service = (await listStackServices(api, stack))
-    .filter(({ Spec }) => names.includes(Spec.Name))
+  const ms = getTimeoutMs(options);
+  const services = (await listStackServices(api, stack)).filter(({ Spec }) => names.includes(Spec.Name));
+  if (services.some(({ Spec }) => hasRouteLabels(Spec.Labels)))
+    await waitForProxies(context, { stack: [stack] }, { quiet: options.quiet, timeoutMs: ms });
+  const service = services
     .filter(({ Spec }) => Object.keys(Spec.Labels).some((label) => /^skein\.http\.(.+\.)?(forward-)?auth$/.test(label)))
     .map(({ ID }) => ID);
   if (service.length === 0) return 0;
@@ -36,7 +40,6 @@ export async function checkRouteAuth(
       `stack ${stack} is deployed, but a proxy has not loaded its basic authentication secret. For details, run: skein route ls`,
     );
   };
-  const ms = getTimeoutMs(options);
   const routes = await waitFor(context, poll, { quiet: options.quiet, timeout: ms > 0 ? { ms, onExpiry } : undefined });
   const failed = routes.filter(({ AuthProblem, ReadyBackends }) => AuthProblem !== undefined && ReadyBackends > 0);
   for (const { ServiceName, URLs, AuthProblem } of failed) {

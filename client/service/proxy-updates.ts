@@ -1,0 +1,35 @@
+import type { PendingProxy } from "../../model/api/route-responses.ts";
+import { ignoreNotFound } from "../api/api.ts";
+import { encodeFilters } from "../api/filters.ts";
+import type { ClientContext } from "../context.ts";
+import { CliError } from "../error.ts";
+import { escapeLine } from "../text/escape.ts";
+import { type Progress, waitFor } from "../wait.ts";
+
+export function hasRouteLabels(labels: Readonly<Record<string, string>> = {}): boolean {
+  return Object.keys(labels).some((label) => label.startsWith("skein.http."));
+}
+
+/** Waits until the proxies serve the current routes of the services, such as a new host or allow list. */
+export async function waitForProxies(
+  context: ClientContext,
+  filters: { readonly stack: readonly string[] } | { readonly service: readonly string[] },
+  { quiet, timeoutMs }: { readonly quiet: boolean | undefined; readonly timeoutMs: number },
+): Promise<void> {
+  let hosts = "";
+  const poll = async (): Promise<Progress<void>> => {
+    const query = { filters: encodeFilters([], filters) };
+    // Older managers cannot check the proxies.
+    const proxies = await ignoreNotFound(context.api.get<readonly PendingProxy[]>("/skein/v1/routes/pending", query));
+    if (proxies === undefined || proxies.length === 0) return { done: { result: undefined } };
+    hosts = escapeLine(proxies.map(({ Hostname }) => Hostname).join(", "));
+    const lines = ["Waiting for the proxies to apply the routes"];
+    return { lines, plainLines: lines };
+  };
+  const onExpiry = (): never => {
+    throw new CliError(
+      `the tasks are running, but the HTTP proxy on ${hosts} has not applied the new routes yet. For details, run: skein node logs NODE`,
+    );
+  };
+  await waitFor(context, poll, { quiet, timeout: timeoutMs > 0 ? { ms: timeoutMs, onExpiry } : undefined });
+}

@@ -1,0 +1,27 @@
+import type { PendingProxy } from "../../../../model/api/route-responses.ts";
+import { getHostname } from "../../../../model/node/description.ts";
+import { proxyUpdateQuery } from "../../../../model/parse/node-queries.ts";
+import type { Service } from "../../../../model/service/service.ts";
+import type { ManagerBackend } from "../../../api/backend.ts";
+import { getRoutes } from "../../../store/routes.ts";
+import { queryIngressNodes } from "./query-nodes.ts";
+
+/**
+ * Lists the proxies that still serve earlier routes of these services. Omits the nodes that do not reply, because a
+ * failed node must not block a deploy. The status of a route names such a node once it is down.
+ */
+export async function listPendingProxies(
+  manager: ManagerBackend,
+  services: readonly Service[],
+): Promise<readonly PendingProxy[]> {
+  const versions = services.flatMap((service) =>
+    getRoutes(service).length === 0 ? [] : [{ id: service.id, version: service.meta.version }],
+  );
+  if (versions.length === 0) return [];
+  const { replies } = await queryIngressNodes(
+    manager,
+    async (client, signal) =>
+      !proxyUpdateQuery.isSupportedBy(client) || (await proxyUpdateQuery.send(client, { services: versions }, signal)),
+  );
+  return replies.flatMap(({ node, reply }) => (reply ? [] : [{ NodeID: node.id, Hostname: getHostname(node) }]));
+}
