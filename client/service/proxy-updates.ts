@@ -10,19 +10,23 @@ export function hasRouteLabels(labels: Readonly<Record<string, string>> = {}): b
   return Object.keys(labels).some((label) => label.startsWith("skein.http."));
 }
 
-/** Waits until the proxies serve the current routes of the services, such as a new host or allow list. */
+/**
+ * Waits until the proxies serve the current routes of the services, such as a new host or allow list. A failed proxy is
+ * only a warning, because users deploy their routes before another web server releases the ports.
+ */
 export async function waitForProxies(
   context: ClientContext,
   filters: { readonly stack: readonly string[] } | { readonly service: readonly string[] },
   { quiet, timeoutMs }: { readonly quiet: boolean | undefined; readonly timeoutMs: number },
 ): Promise<void> {
   let hosts = "";
-  const poll = async (): Promise<Progress<void>> => {
+  const poll = async (): Promise<Progress<readonly PendingProxy[]>> => {
     const query = { filters: encodeFilters([], filters) };
     // Older managers cannot check the proxies.
     const proxies = await ignoreNotFound(context.api.get<readonly PendingProxy[]>("/skein/v1/routes/pending", query));
-    if (proxies === undefined || proxies.length === 0) return { done: { result: undefined } };
-    hosts = escapeLine(proxies.map(({ Hostname }) => Hostname).join(", "));
+    const updating = proxies?.filter(({ Error: error }) => error === undefined) ?? [];
+    if (updating.length === 0) return { done: { result: proxies ?? [] } };
+    hosts = escapeLine(updating.map(({ Hostname }) => Hostname).join(", "));
     const lines = ["Waiting for the proxies to apply the routes"];
     return { lines, plainLines: lines };
   };
@@ -31,5 +35,12 @@ export async function waitForProxies(
       `the tasks are running, but the HTTP proxy on ${hosts} has not applied the new routes yet. For details, run: skein node logs NODE`,
     );
   };
-  await waitFor(context, poll, { quiet, timeout: timeoutMs > 0 ? { ms: timeoutMs, onExpiry } : undefined });
+  const failed = await waitFor(context, poll, {
+    quiet,
+    timeout: timeoutMs > 0 ? { ms: timeoutMs, onExpiry } : undefined,
+  });
+  for (const { Hostname, Error: error } of failed)
+    context.terminal.warn(
+      `${escapeLine(`warning: the HTTP proxy on ${Hostname} has failed to apply the routes, and keeps trying: ${error}`)}\n`,
+    );
 }

@@ -88,6 +88,8 @@ export interface RouteTask {
 export interface PendingProxy {
   readonly NodeID: string;
   readonly Hostname: string;
+  /** Set if the node has tried to apply the routes, and has failed. It keeps trying. */
+  readonly Error?: string;
 }
 
 /** The response of `GET /skein/v1/routes/traffic`. */

@@ -23,6 +23,13 @@ export interface ProxyUpdateRequest {
   readonly services: readonly { readonly id: string; readonly version: number }[];
 }
 
+export interface ProxyUpdateStatus {
+  /** Whether the node has tried to apply the requested versions. */
+  readonly isFinished: boolean;
+  /** Set if the latest attempt has failed. */
+  readonly error?: string;
+}
+
 export interface TaskTrafficRequest {
   readonly serviceId: string;
 }

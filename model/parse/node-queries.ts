@@ -10,6 +10,7 @@ import type {
   AccessLogRequest,
   ProxyStatus,
   ProxyUpdateRequest,
+  ProxyUpdateStatus,
   TaskTraffic,
   TaskTrafficRequest,
 } from "../http/node-status.ts";
@@ -31,7 +32,7 @@ import { parseClockReply, parseProbeResults } from "./doctor-message.ts";
 import { parseImageStoreReport } from "./image-message.ts";
 import { parseArchivedLogs, parseDaemonLog, parseHealthOutput } from "./log-message.ts";
 import { parseFingerprints, parseMoveProgress, parseOutsideDataReport, parseStrings } from "./move-message.ts";
-import { type ParsedProxyStatus, parseAccessLog, parseProxyStatus } from "./proxy-message.ts";
+import { type ParsedProxyStatus, parseAccessLog, parseProxyStatus, parseProxyUpdateStatus } from "./proxy-message.ts";
 import { parseRefreshCounts, parseStorageReport } from "./standby-message.ts";
 import { parseTaskTrafficReply } from "./task-traffic.ts";
 import { parseCurrentUsage, parsePastUsage } from "./usage-message.ts";
@@ -73,7 +74,10 @@ export const healthOutputQuery = new NodeQuery<TaskId, { readonly output: string
 
 export const proxyStatusQuery = new NodeQuery<null, ProxyStatus, ParsedProxyStatus>("proxyStatus", parseProxyStatus);
 /** Returns whether the proxy has applied these versions of the services' routes. */
-export const proxyUpdateQuery = new NodeQuery<ProxyUpdateRequest, boolean>("proxyUpdate", (json) => json === true);
+export const proxyUpdateQuery = new NodeQuery<ProxyUpdateRequest, ProxyUpdateStatus>(
+  "proxyUpdate",
+  parseProxyUpdateStatus,
+);
 /** Returns the oldest entry first. */
 export const accessLogQuery = new NodeQuery<AccessLogRequest, readonly AccessLogEntry[]>("accessLog", parseAccessLog);
 /** Returns one entry per route and task. */

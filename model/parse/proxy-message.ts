@@ -1,8 +1,8 @@
 import { SkeinError } from "../../base/error.ts";
 import { accessLogTailMax } from "../api/route-responses.ts";
-import type { AccessLogEntry, RouteStatistics } from "../http/node-status.ts";
+import type { AccessLogEntry, ProxyUpdateStatus, RouteStatistics } from "../http/node-status.ts";
 import { sanitizeText } from "./node-message.ts";
-import { decimal, type Field, list, objectSchema, readDocument, text } from "./schema.ts";
+import { decimal, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* Parses a node's replies about its HTTP proxy. Each function throws BAD_REQUEST on invalid input. */
 
@@ -14,6 +14,10 @@ export interface ParsedProxyStatus {
 
 export function parseProxyStatus(json: unknown): ParsedProxyStatus {
   return readDocument(status, json);
+}
+
+export function parseProxyUpdateStatus(json: unknown): ProxyUpdateStatus {
+  return readDocument(updateStatus, json);
 }
 
 export function parseAccessLog(json: unknown): readonly AccessLogEntry[] {
@@ -50,6 +54,11 @@ const statisticsByRoute: Field<ReadonlyMap<string, RouteStatistics>> = {
 const status = objectSchema<ParsedProxyStatus>(
   { acmeThumbprint: text, routes: statisticsByRoute },
   { defaults: { routes: new Map() } },
+);
+
+const updateStatus = objectSchema<ProxyUpdateStatus>(
+  { isFinished: flag, error: printableText },
+  { defaults: { isFinished: false } },
 );
 
 const entry = objectSchema<AccessLogEntry>(

@@ -19,50 +19,49 @@ function startCli({ socket }: TestNode, args: readonly string[], input = "") {
   return cli;
 }
 
-test.each(["stack deploy", "service update"])(
-  "%s waits until a slow proxy has applied a new route",
-  async (command) => {
-    let reload = Promise.resolve();
-    const driver = { ...(await noopProxy.load()), apply: () => reload.then(() => []) };
-    const cluster = new TestCluster(undefined, { proxy: () => ({ ...noopProxy, load: async () => driver }) });
-    onTestFinished(() => cluster.close());
-    const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
-    manager.engine.images.add("busybox:latest");
-    const engine = new FakeEngine();
-    engine.networks = [];
-    await engine.listen(manager.engineSocket);
-    onTestFinished(() => engine.close());
-    const deploy = (host: string) => {
-      const deploy = { update_config: { monitor: "1ms" } };
-      const web = { image: "busybox", deploy, "x-skein": { http: { host, port: 80, tls: "off" } } };
-      return startCli(
-        manager,
-        "stack deploy --resolve-image=never -c - shop".split(" "),
-        JSON.stringify({ services: { web } }),
-      );
-    };
-    const first = deploy("a.test");
-    await until("the first deploy to exit", async () => first.child.exitCode !== null);
-    const { promise, resolve } = Promise.withResolvers<void>();
-    reload = promise;
-    onTestFinished(() => resolve());
-
-    const cli =
-      command === "stack deploy"
-        ? deploy("b.test")
-        : startCli(manager, "service update --label-add=skein.http.host=b.test shop_web".split(" "));
-    await until(
-      "the CLI to wait or exit",
-      async () => cli.output.includes("the proxies") || cli.child.exitCode !== null,
+test.each([
+  ["stack deploy", "succeeds"],
+  ["service update", "fails"],
+])("%s waits for a slow proxy whose update %s", async (command, result) => {
+  let reload = Promise.resolve();
+  const driver = { ...(await noopProxy.load()), apply: () => reload.then(() => []) };
+  const cluster = new TestCluster(undefined, { proxy: () => ({ ...noopProxy, load: async () => driver }) });
+  onTestFinished(() => cluster.close());
+  const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
+  manager.engine.images.add("busybox:latest");
+  const engine = new FakeEngine();
+  engine.networks = [];
+  await engine.listen(manager.engineSocket);
+  onTestFinished(() => engine.close());
+  const deploy = (host: string) => {
+    const deploy = { update_config: { monitor: "1ms" } };
+    const web = { image: "busybox", deploy, "x-skein": { http: { host, port: 80, tls: "off" } } };
+    return startCli(
+      manager,
+      "stack deploy --resolve-image=never -c - shop".split(" "),
+      JSON.stringify({ services: { web } }),
     );
-    expect(cli.output).toContain("Waiting for the proxies to apply the routes");
-    expect((await manager.request("GET", "/skein/v1/routes/pending")).body).toHaveLength(1);
-    expect(cli.child.exitCode).toBeNull();
-    resolve();
-    await until("the CLI to exit", async () => cli.child.exitCode !== null);
-    expect([first.child.exitCode, cli.child.exitCode]).toEqual([0, 0]);
-  },
-);
+  };
+  const first = deploy("a.test");
+  await until("the first deploy to exit", async () => first.child.exitCode !== null);
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  reload = promise;
+  onTestFinished(() => resolve());
+
+  const cli =
+    command === "stack deploy"
+      ? deploy("b.test")
+      : startCli(manager, "service update --label-add=skein.http.host=b.test shop_web".split(" "));
+  await until("the CLI to wait or exit", async () => cli.output.includes("the proxies") || cli.child.exitCode !== null);
+  expect(cli.output).toContain("Waiting for the proxies to apply the routes");
+  expect((await manager.request("GET", "/skein/v1/routes/pending")).body).toHaveLength(1);
+  expect(cli.child.exitCode).toBeNull();
+  if (result === "fails") reject(new Error("port 80 is in use"));
+  else resolve();
+  await until("the CLI to exit", async () => cli.child.exitCode !== null);
+  expect(/warning: the HTTP proxy on \S+ has failed .*: port 80 is in use/.test(cli.output)).toBe(result === "fails");
+  expect([first.child.exitCode, cli.child.exitCode]).toEqual([0, 0]);
+});
 
 test("keeps a route pending, and the CLI waiting, until the proxy has loaded the users", async () => {
   let isLoaded = false;

@@ -14,6 +14,7 @@ import {
   type ProxyHealth,
   type ProxyStatus,
   type ProxyUpdateRequest,
+  type ProxyUpdateStatus,
   type Rejection,
 } from "../../../model/http/node-status.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
@@ -101,7 +102,7 @@ export class ProxyController {
   /** Handlers for the leader's queries. The casts are safe because the leader serialized the same types. */
   readonly topics: Topics = {
     ...proxyStatusQuery.handle(() => this.#getStatus()),
-    ...proxyUpdateQuery.handle((request) => this.#hasApplied(request)),
+    ...proxyUpdateQuery.handle((request) => this.#getUpdateStatus(request)),
     ...accessLogQuery.handle((request) => this.#getAccessLog(request)),
     ...taskTrafficQuery.handle(async ({ serviceId }) => (await this.#driver?.getTaskTraffic(`${serviceId}/`)) ?? []),
     ...proxyDrainQuery.handle((request) => this.#listBusyTasks(request)),
@@ -276,19 +277,19 @@ export class ProxyController {
     return { routes: Object.fromEntries(statistics ?? []), ...(acmeThumbprint !== undefined && { acmeThumbprint }) };
   }
 
-  /** A failed update counts as applied, because the proxy's health reports the failure. */
-  async #hasApplied({ services }: ProxyUpdateRequest): Promise<boolean> {
-    const isApplied = (): boolean =>
+  async #getUpdateStatus({ services }: ProxyUpdateRequest): Promise<ProxyUpdateStatus> {
+    const isFinished = (): boolean =>
       services.every(({ id, version }) => {
         const item = this.#lastAttemptedAssignments?.get(`routes/${id}`);
         return item?.kind === "routes" && (item.version ?? 0) >= version;
       });
-    if (isApplied()) return true;
     // The timeout only means that the update is still running.
-    await withTimeout(updateReplyMs, this.#options.signal, (signal) => abortable(this.#job.idle(), signal)).catch(
-      () => undefined,
-    );
-    return isApplied();
+    if (!isFinished())
+      await withTimeout(updateReplyMs, this.#options.signal, (signal) => abortable(this.#job.idle(), signal)).catch(
+        () => undefined,
+      );
+    const { error } = this.#health;
+    return { isFinished: isFinished(), ...(error !== undefined && { error }) };
   }
 
   async #getAccessLog({

@@ -18,10 +18,12 @@ export async function listPendingProxies(
     getRoutes(service).length === 0 ? [] : [{ id: service.id, version: service.meta.version }],
   );
   if (versions.length === 0) return [];
-  const { replies } = await queryIngressNodes(
-    manager,
-    async (client, signal) =>
-      !proxyUpdateQuery.isSupportedBy(client) || (await proxyUpdateQuery.send(client, { services: versions }, signal)),
+  const { replies } = await queryIngressNodes(manager, async (client, signal) =>
+    proxyUpdateQuery.isSupportedBy(client) ? proxyUpdateQuery.send(client, { services: versions }, signal) : undefined,
   );
-  return replies.flatMap(({ node, reply }) => (reply ? [] : [{ NodeID: node.id, Hostname: getHostname(node) }]));
+  return replies.flatMap(({ node, reply }): readonly PendingProxy[] => {
+    const proxy = { NodeID: node.id, Hostname: getHostname(node) };
+    if (reply?.isFinished === false) return [proxy];
+    return reply?.error === undefined ? [] : [{ ...proxy, Error: reply.error }];
+  });
 }
