@@ -227,6 +227,21 @@ describe("service promote", () => {
     expect([exitCode, readTable(stdout)]).toEqual([0, rows]);
   });
 
+  test("waits for the proxies, and names a proxy that has failed", async () => {
+    const http = { host: "web.test", port: 80, tls: "off" };
+    const web = { image: "web:3", "x-skein": { canary: 1, http } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services: { web } }));
+    await run("stack deploy --resolve-image=never shop");
+    const sendQuery = vi.fn(async (): Promise<unknown> => ({ isFinished: true, error: "port 80 is in use" }));
+    sendQuery.mockResolvedValueOnce({ isFinished: false });
+    cluster.queryClients.set("m1", { supports: (topic) => topic === "proxyUpdate", sendQuery });
+    expect(await run("service promote shop_web")).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(/Continuing revision.*Waiting for the proxies/s),
+      stderr: expect.stringContaining("port 80 is in use"),
+    });
+  });
+
   test("names a replica count from the pause that the revision overwrites", async () => {
     await run("service scale -d shop_worker=2");
     const stderr = expect.stringMatching(/^warning: .*shop_worker \(replicas 2 → 1\).*scale shop_worker=2\n$/);

@@ -21,6 +21,7 @@ export class Cluster {
   /** Whether tasks start as soon as they are created. */
   #autoStartsTasks = true;
   #onChange: () => void = () => undefined;
+  readonly queryClients: FakeManager["queryClients"];
   readonly #endpoint: FakeEndpoint;
   #running = 0;
   #waiting: (() => void)[] = [];
@@ -39,6 +40,7 @@ export class Cluster {
         this.#onChange();
       },
     });
+    this.queryClients = manager.queryClients;
     endpoint.node.route = () => ({ kind: "leader", manager });
   }
 

@@ -32,11 +32,12 @@ export async function waitForProxies(
   };
   const onExpiry = (): never => {
     throw new CliError(
-      `the tasks are running, but the HTTP proxy on ${hosts} has not applied the new routes yet. For details, run: skein node logs NODE`,
+      `the tasks are running, but the HTTP proxy on ${hosts} has not applied the new routes yet. That update continues in the background`,
     );
   };
   const failed = await waitFor(context, poll, {
     quiet,
+    interruptHint: "The proxies apply the routes in the background.",
     timeout: timeoutMs > 0 ? { ms: timeoutMs, onExpiry } : undefined,
   });
   for (const { Hostname, Error: error } of failed)

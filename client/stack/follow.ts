@@ -85,11 +85,13 @@ export async function followResumedRevision(context: ClientContext, subject: Sub
   if (hasFailed(revision)) return reportFailure(context, subject, watcher, revision);
   printWarnings(terminal, revision.Warnings);
   printTaskWarnings(context, watcher.views);
-  terminal.print(await formatResult(context, subject, revision));
   const isTimedOut = revision.State === "deploying";
+  const names = revision.Services.map(({ Name }) => Name);
+  const exitCode = isTimedOut ? 1 : await checkRoutes(context, subject, names);
+  terminal.print(await formatResult(context, subject, revision));
   if (isTimedOut) terminal.warn(`not converged after ${getTimeoutMs(options) / 1_000}s\n`);
   printNextSteps(context, subject, revision);
-  return isTimedOut ? 1 : 0;
+  return exitCode;
 }
 
 function printNextSteps(
