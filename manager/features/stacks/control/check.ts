@@ -26,6 +26,7 @@ import { runsOnDeploy } from "../jobs.ts";
 import { mapNetworks, toRecordedSpec } from "../recorded-spec.ts";
 import { summarize } from "../warnings/summarize.ts";
 import { compareStates } from "../warnings/transition.ts";
+import { listUrlCountNotes } from "../warnings/url-count.ts";
 import { listCostNotes, listWarnings } from "../warnings/warnings.ts";
 import { resolveFiles, storeFiles, withoutDraftIds } from "./files.ts";
 import { requireAuthServices } from "./forward-auth.ts";
@@ -120,6 +121,7 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
   if (proposal.isAutomatic !== true) yield* rejectRouteConflicts(transition, unlisted);
   const final = yield* listWarnings(transition, unlisted, actor.context);
   notes.push(...(yield* listCostNotes(transition, rollbackTo !== undefined, actor.context)));
+  notes.push(...(yield* listUrlCountNotes(transition)));
   const confirmations = [...(proposal.confirmations ?? []), ...final.confirmations];
   const atRisk = final.confirmations.length === 0 ? [] : (proposal.atRisk ?? []);
   if (rollbackTo !== undefined && atRisk.length > 0) {

@@ -343,6 +343,18 @@ test("counts the removed routes and the warnings that would not fit into a revis
   ]);
 });
 
+test.each([
+  [31, []],
+  [32, [expect.stringContaining("stack shop has 102400 combinations of a host and a path")]],
+])("notes the cost of %i services with 3,200 URLs each", { timeout: 60_000 }, async (length, notes) => {
+  const hosts = Array.from({ length: 100 }, (_, index) => `h${index}.test`);
+  const toRoute = (name: string) =>
+    `skein.http.${name}.host=${hosts} skein.http.${name}.port=80 skein.http.${name}.path=/${name}`;
+  const toService = (key: string) => Array.from({ length: 32 }, (_, index) => toRoute(`${key}r${index}`)).join(" ");
+  const file = Object.fromEntries(Array.from({ length }, (_, index) => [`s${index}`, toService(`s${index}`)]));
+  expect((await cluster.admin.deploy(file, { DryRun: true })).Notes ?? []).toEqual(notes);
+});
+
 describe("history", () => {
   const deployTag = (tag: string | number, Atomic = false) =>
     cluster.deploy({ api: "", web: `image=web:${tag}` }, { Atomic, Message: `v${tag}` });
