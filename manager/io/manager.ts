@@ -117,6 +117,8 @@ export class Manager {
   readonly #statusChanges = new StatusChanges();
   readonly #forwarder: RequestForwarder;
   readonly #startedAt: number;
+  /** The commit index that this manager has loaded from its own disk. */
+  readonly #storedCommitIndex: number;
 
   /** Resolves once this manager is listening and its Raft node is running. There may be no leader yet. */
   static async start(options: ManagerOptions): Promise<Manager> {
@@ -180,6 +182,7 @@ export class Manager {
     this.#startedAt = options.clock.monotonic();
     this.store = parts.store;
     this.raft = parts.raft;
+    this.#storedCommitIndex = parts.raft.status().commitIndex;
     this.features = parts.features;
     this.#listener = parts.listener;
     this.#forwarder = new RequestForwarder({
@@ -405,8 +408,9 @@ export class Manager {
 
   /** Returns this node's secrets and proxy files according to the local state, which needs no leader. */
   async readMemoryOnlyItems(): Promise<readonly AssignmentItem[]> {
+    // Later entries are applied only once they are saved, so a full disk would keep the worker from starting.
     // A manager that stops in the meantime returns the items that it has.
-    await this.raft.applied(this.raft.status().commitIndex).catch(() => undefined);
+    await this.raft.applied(this.#storedCommitIndex).catch(() => undefined);
     return listMemoryOnlyItems(this.store.state, this.features, this.self);
   }
 

@@ -2,9 +2,10 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { Manager } from "../../../manager/io/manager.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
@@ -122,6 +123,23 @@ describe("a full disk", () => {
     await until("the report", async () => (await inspect(m1, m3)).Status.Message?.includes("quorum"));
     free(m3);
     await untilHealthy(m1, m3);
+  });
+
+  test("a follower with a full disk starts although it has received entries that it cannot save", async () => {
+    const [m1, , m3] = await threeManagers();
+    await m3.stop();
+    fill(m3);
+    expect((await createConfig(m1, "missed")).status).toBe(201);
+    const { Version } = (await m1.request("GET", "/configs/missed")).body;
+    const { readMemoryOnlyItems } = Manager.prototype;
+    const spy = vi.spyOn(Manager.prototype, "readMemoryOnlyItems").mockImplementation(async function (this: Manager) {
+      await until("the missed entry", async () => this.raft.status().commitIndex >= Version.Index);
+      return await readMemoryOnlyItems.call(this);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const restarted = await cluster.start(m3.name);
+    expect(spy).toHaveBeenCalledOnce();
+    expect((await restarted.request("GET", "/configs/missed")).status).toBe(200);
   });
 
   test("a worker with a full disk keeps its tasks running, and gets a task that no other node can run", async () => {
