@@ -177,6 +177,8 @@ export function getTargetHealth({ revision }: Deploy, { entry, service }: Target
     return health.isOnDownNode === true
       ? { kind: "starting", message: describeDownNodes(listDownNodes(input.view, service)) }
       : health;
+  // A revision pauses only after the monitor period. The pause resets `stepAt`, which must not restart that period.
+  if (revision.state === "paused") return health;
   // A change that replaces no task can still fail, such as another port for a route.
   const monitoredUntil = health.stableAt === 0 ? 0 : revision.stepAt + getMonitorMs(service.spec.UpdateConfig);
   return { ...health, stableAt: Math.max(health.stableAt, monitoredUntil) };

@@ -142,6 +142,13 @@ describe("order", () => {
     expect([cluster.states[2], getPhase()]).toEqual(["deploying", "canary_observing"]);
   });
 
+  test.each(["label=owner=ann", "replicas=2"])("pauses for a canary if another service only gets %s", async (db) => {
+    await cluster.deploy({ web: "skein.canary=1", db: "" });
+    await cluster.deploy({ web: "image=web:2 skein.canary=1", db });
+    await cluster.wait(60);
+    expect(cluster.states).toEqual(["succeeded", "paused"]);
+  });
+
   test("does not pause for a canary while another service is about to fail", async () => {
     const file = (tag: string) => ({
       web: `image=web:${tag.length} skein.canary=1`,
