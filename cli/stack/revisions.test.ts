@@ -163,6 +163,16 @@ test("lists the revision of each service after a failure", async () => {
   expect((await run("stack ls")).stdout).toMatch(/^NAME +SERVICES +STATUS\nshop +3 +revision 2 failed\n$/);
 });
 
+test("does not count a task that was stopping when its node went down", async () => {
+  await deploy(1);
+  cluster.pauseTasks();
+  await run("service scale -d shop_web=0");
+  const getReplicas = async () => (await run("service ls --filter name=shop_web --format {{.Replicas}}")).stdout;
+  expect(await getReplicas()).toBe("1/0\n");
+  cluster.play("kill m1");
+  expect(await getReplicas()).toBe("0/0\n");
+});
+
 test("names a node that is down, and does not count its tasks", async () => {
   await deploy(1);
   cluster.pauseTasks();

@@ -1,4 +1,5 @@
 import type * as answer from "../../../model/api/responses.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { convertTaskSpec } from "../../../model/compat/tasks.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { getStopCause, isStopped } from "../../../model/labels/stopped.ts";
@@ -96,6 +97,13 @@ function getIdleUpdateStatus({ spec, runs, updateStatus }: Service): answer.Upda
 
 function getNextExecution({ spec, runs }: Service): string | undefined {
   return parseSchedule(spec.Labels)?.suspend === false ? formatOptionalRfc3339(runs?.due) : undefined;
+}
+
+/** Omits the tasks that were stopping when their node went down. They never get `away`, and would count as running. */
+export function withoutLostStops(view: View, tasks: Iterable<Task>): readonly Task[] {
+  const isOnDownNode = ({ nodeId }: Task): boolean =>
+    nodeId !== undefined && view.node(nodeId)?.status.state === "down";
+  return [...tasks].filter((task) => task.status.state !== "running" || isDesiredAlive(task) || !isOnDownNode(task));
 }
 
 /** Counts tasks for `docker service ls`. For a job, only the current iteration is counted. */
