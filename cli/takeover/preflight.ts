@@ -1,5 +1,6 @@
 import { ignoreNotFound } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
+import { hasRouteLabels } from "../../client/service/urls.ts";
 import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
@@ -94,7 +95,7 @@ export async function prepareReturn(takeover: Takeover): Promise<void> {
           `node ${getNodeName(node)}: the node is not part of the Swarm. Move its data, and remove it from Skein`,
       ),
     ...services
-      .filter(({ Spec }) => needsProxyPorts && Object.keys(Spec.Labels).some((key) => key.startsWith("skein.http.")))
+      .filter(({ Spec }) => needsProxyPorts && hasRouteLabels(Spec.Labels))
       .map(
         ({ Spec }) =>
           `service ${Spec.Name}: its HTTP routes use ports 80 and 443, which Swarm needs. Remove the routes`,

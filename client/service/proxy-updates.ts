@@ -6,10 +6,6 @@ import { CliError } from "../error.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Progress, waitFor } from "../wait.ts";
 
-export function hasRouteLabels(labels: Readonly<Record<string, string>> = {}): boolean {
-  return Object.keys(labels).some((label) => label.startsWith("skein.http."));
-}
-
 /**
  * Waits until the proxies serve the current routes of the services, such as a new host or allow list. A failed proxy is
  * only a warning, because users deploy their routes before another web server releases the ports.
@@ -27,8 +23,7 @@ export async function waitForProxies(
     const updating = proxies?.filter(({ Error: error }) => error === undefined) ?? [];
     if (updating.length === 0) return { done: { result: proxies ?? [] } };
     hosts = escapeLine(updating.map(({ Hostname }) => Hostname).join(", "));
-    const lines = ["Waiting for the proxies to apply the routes"];
-    return { lines, plainLines: lines };
+    return { lines: ["Waiting for the proxies to apply the routes"] };
   };
   const onExpiry = (): never => {
     throw new CliError(

@@ -12,9 +12,10 @@ import { type Convergence, computeConvergence, isStopped, type WaitTarget } from
 import { FailureReporter } from "./failure-reporter.ts";
 import { listServicesLoadingUsers, withLoadingUsers } from "./loading-users.ts";
 import { describeUnconvergedService, formatProgressChanges, renderProgress } from "./progress.ts";
-import { hasRouteLabels, waitForProxies } from "./proxy-updates.ts";
+import { waitForProxies } from "./proxy-updates.ts";
 import { printReleaseLog } from "./release-log.ts";
 import { createRollbackTracker } from "./rollback-tracker.ts";
+import { hasRouteLabels } from "./urls.ts";
 
 const failureGraceMs = 2_000;
 const finalResponseGraceMs = 1_000;

@@ -6,6 +6,7 @@ import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import { isStopped } from "../service/convergence.ts";
+import { hasRouteLabels } from "../service/urls.ts";
 import { escapeLine } from "../text/escape.ts";
 import { compareNatural } from "../text/strings.ts";
 import { alignColumns } from "../text/table.ts";
@@ -57,9 +58,7 @@ function withConfirmedCount(service: Service, tasks: StackServiceStatus["Tasks"]
 }
 
 async function listRoutes(api: Api, services: readonly Service[]): Promise<readonly RouteSummary[]> {
-  const service = services
-    .filter(({ Spec }) => Object.keys(Spec.Labels).some((label) => label.startsWith("skein.http.")))
-    .map(({ ID }) => ID);
+  const service = services.filter(({ Spec }) => hasRouteLabels(Spec.Labels)).map(({ ID }) => ID);
   return service.length === 0 ? [] : api.get("/skein/v1/routes", { filters: encodeFilters([], { service }) });
 }
 

@@ -2,7 +2,8 @@ import type { RouteSummary } from "../../model/api/route-responses.ts";
 import { encodeFilters } from "../api/filters.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
-import { hasRouteLabels, waitForProxies } from "../service/proxy-updates.ts";
+import { waitForProxies } from "../service/proxy-updates.ts";
+import { hasRouteLabels } from "../service/urls.ts";
 import { getTimeoutMs } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Progress, waitFor } from "../wait.ts";
@@ -20,7 +21,8 @@ export async function checkRoutes(
 ): Promise<number> {
   const { api, terminal } = context;
   const ms = getTimeoutMs(options);
-  const services = (await listStackServices(api, stack)).filter(({ Spec }) => names.includes(Spec.Name));
+  const deployed = new Set(names);
+  const services = (await listStackServices(api, stack)).filter(({ Spec }) => deployed.has(Spec.Name));
   if (services.some(({ Spec }) => hasRouteLabels(Spec.Labels)))
     await waitForProxies(context, { stack: [stack] }, { quiet: options.quiet, timeoutMs: ms });
   const service = services

@@ -100,7 +100,7 @@ function getNextExecution({ spec, runs }: Service): string | undefined {
 }
 
 /** Omits the tasks that were stopping when their node went down. They never get `away`, and would count as running. */
-export function withoutLostStops(view: View, tasks: Iterable<Task>): readonly Task[] {
+export function omitStoppingTasksOnDownNodes(view: View, tasks: Iterable<Task>): readonly Task[] {
   const isOnDownNode = ({ nodeId }: Task): boolean =>
     nodeId !== undefined && view.node(nodeId)?.status.state === "down";
   return [...tasks].filter((task) => task.status.state !== "running" || isDesiredAlive(task) || !isOnDownNode(task));

@@ -24,7 +24,7 @@ import {
   isTerminal,
   type Task,
 } from "../../../model/task/task.ts";
-import { countTasks, withoutLostStops } from "../convert/service.ts";
+import { countTasks, omitStoppingTasksOnDownNodes } from "../convert/service.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
 /**
@@ -86,7 +86,10 @@ export function countRunning(
   service: Service,
   tasks: readonly Task[],
 ): { readonly running: number; readonly desired: number } {
-  const { RunningTasks: running, DesiredTasks: desired } = countTasks(service, withoutLostStops(view, tasks));
+  const { RunningTasks: running, DesiredTasks: desired } = countTasks(
+    service,
+    omitStoppingTasksOnDownNodes(view, tasks),
+  );
   if (service.spec.Mode.Global === undefined) return { running, desired };
   const replicas = tasks.filter(isReplica);
   const expectedTasks = [

@@ -16,7 +16,7 @@ import { respondCreated } from "../command-route.ts";
 import { adjustSpec } from "../convert/adjust-spec.ts";
 import { convertWarnings } from "../convert/meta.ts";
 import { convertRuns } from "../convert/runs.ts";
-import { convertService, type ServiceOptions, withoutLostStops } from "../convert/service.ts";
+import { convertService, omitStoppingTasksOnDownNodes, type ServiceOptions } from "../convert/service.ts";
 import { type Filters, hasLabels, matchesAny, readFilters } from "../filters.ts";
 import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
@@ -42,7 +42,10 @@ async function listServices(manager: ReadBackend, { query, minor }: Call): Promi
   const services = listVisibleServices(view).filter((service) => matches(service, filters));
   const rollouts = parseStrictBoolean(query, "rollout") ? describeRollouts(view, services, manager.now()) : undefined;
   return jsonList(services, (service) => ({
-    ...inspectService(service, withStatus ? { tasks: withoutLostStops(view, view.tasksOfService(service.id)) } : {}),
+    ...inspectService(
+      service,
+      withStatus ? { tasks: omitStoppingTasksOnDownNodes(view, view.tasksOfService(service.id)) } : {},
+    ),
     ...(rollouts && { RolloutStatus: rollouts.get(service.id) }),
   }));
 }

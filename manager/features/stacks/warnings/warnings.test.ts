@@ -345,7 +345,7 @@ test("counts the removed routes and the warnings that would not fit into a revis
 
 test.each([
   [31, []],
-  [32, [expect.stringContaining("stack shop has 102400 combinations of a host and a path")]],
+  [32, [expect.stringContaining("stack shop has 102400 route URLs (combinations of a host and a path)")]],
 ])("notes the cost of %i services with 3,200 URLs each", { timeout: 60_000 }, async (length, notes) => {
   const hosts = Array.from({ length: 100 }, (_, index) => `h${index}.test`);
   const toRoute = (name: string) =>
