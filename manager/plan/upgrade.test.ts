@@ -23,6 +23,7 @@ beforeEach(() => {
 
 test("changes nothing when taking over from a leader of the previous version", () => {
   script.world.state = restoreState(changes, 53);
+  expect(script.world.changeLeader().changes.map(({ change }) => change.table)).toEqual(["cluster"]);
   expect(script.run("leader")).toBe("no change");
   expect(script.run("tasks").match(/running on/g)).toHaveLength(11);
 });

@@ -1,9 +1,11 @@
 import { assertPresent } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
+import { stateFormat } from "../../model/cluster/cluster.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import type { Task } from "../../model/task/task.ts";
 import { v1 } from "../../proto/rpc.ts";
+import { migrateRow } from "./migration/rows.ts";
 
 /** The content of one Raft entry. */
 export interface Entry {
@@ -33,7 +35,7 @@ export function decodeEntry(bytes: Uint8Array): Entry {
  * once, and are decoded into a single shared object.
  */
 export class RowEncoder {
-  readonly #changes: { table: string; id: string; row: Uint8Array; shared: number }[] = [];
+  readonly #changes: { table: string; id: string; row: Uint8Array; shared: number; format: number }[] = [];
   readonly #shared: Uint8Array[] = [];
   readonly #parts = new Map<TaskSpec, SharedTaskPart>();
   readonly #positionsByText = new Map<string, number>();
@@ -51,7 +53,7 @@ export class RowEncoder {
     const bytes = id.length + row.length + headerBytes + (part.position === undefined ? part.text.length : 0);
     if (this.#bytes + bytes > bytesMax && !this.isEmpty) return false;
     this.#bytes += bytes;
-    this.#changes.push({ table, id, row, shared: part.position ?? this.#addSharedPart(part) });
+    this.#changes.push({ table, id, row, shared: part.position ?? this.#addSharedPart(part), format: stateFormat });
     return true;
   }
 
@@ -116,16 +118,23 @@ export interface WireChange {
   readonly id?: string | null;
   readonly row?: Uint8Array | null;
   readonly shared?: number | null;
+  readonly format?: number | null;
 }
 
 export function decodeShared(bytes: Uint8Array): SharedTaskFields {
   return JSON.parse(decoder.decode(bytes)) as SharedTaskFields; // The cast is safe because Skein encoded these bytes.
 }
 
-export function decodeChange({ table, id, row, shared }: WireChange, parts: readonly SharedTaskFields[]): Change {
+export function decodeChange(
+  { table, id, row, shared, format }: WireChange,
+  parts: readonly SharedTaskFields[],
+): Change {
   if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // The cast is safe because Skein encoded these bytes.
   const ownFields = JSON.parse(decoder.decode(row)) as object; // The cast is safe because Skein encoded these bytes.
   const part = shared ? assertPresent(parts[shared - 1], "the shared data that a stored object refers to") : undefined;
   // The cast is safe because Skein encoded these bytes.
-  return { table, id, row: part === undefined ? ownFields : Object.assign(ownFields, part) } as Change;
+  const change = { table, id, row: part === undefined ? ownFields : Object.assign(ownFields, part) } as Change;
+  if ((format ?? 0) >= stateFormat || change.row === undefined) return change;
+  // The cast is needed because TypeScript cannot infer that the row matches the table.
+  return { table, id, row: migrateRow(change.table, change.row) } as Change;
 }

@@ -6,10 +6,15 @@ import type { Generation, ReplacedManager } from "./generation.ts";
 import type { Labels, Meta } from "./meta.ts";
 import type { OidcProvider } from "./oidc.ts";
 
+/** The format of the rows that this version writes. `manager/store/migration/` converts older rows. */
+export const stateFormat = 2;
+
 /** The singleton object that holds cluster-wide settings and state. */
 export interface Cluster {
   readonly id: ClusterId;
   readonly meta: Meta;
+  /** Lower than `stateFormat` until a leader has completed the migration with `migrateState`. */
+  readonly format: number;
   readonly spec: SwarmSpec;
   readonly rootCa: RootCa;
   /** The new root CA during a CA rotation. */

@@ -122,6 +122,9 @@ export namespace skein {
             /** Change shared. */
             shared: number;
 
+            /** Change format. */
+            format: number;
+
             /**
              * Creates a new Change instance using the specified properties.
              * @param [properties] Properties to set
@@ -172,6 +175,9 @@ export namespace skein {
 
                 /** Change shared */
                 shared?: (number|null);
+
+                /** Change format */
+                format?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -243,6 +243,7 @@ export const skein = $root.skein = (() => {
              * @property {string|null} [id] Change id
              * @property {Uint8Array|null} [row] Change row
              * @property {number|null} [shared] Change shared
+             * @property {number|null} [format] Change format
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -307,6 +308,14 @@ export const skein = $root.skein = (() => {
             Change.prototype.shared = 0;
 
             /**
+             * Change format.
+             * @member {number} format
+             * @memberof skein.v1.Change
+             * @instance
+             */
+            Change.prototype.format = 0;
+
+            /**
              * Creates a new Change instance using the specified properties.
              * @function create
              * @memberof skein.v1.Change
@@ -346,6 +355,8 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.row);
                 if (message.shared != null && $Object.hasOwnProperty.call(message, "shared") && message.shared !== 0)
                     writer.uint32(/* id 4, wireType 0 =*/32).uint32(message.shared);
+                if (message.format != null && $Object.hasOwnProperty.call(message, "format") && message.format !== 0)
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.format);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -424,6 +435,15 @@ export const skein = $root.skein = (() => {
                                 message.shared = value;
                             else
                                 delete message.shared;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.format = value;
+                            else
+                                delete message.format;
                             continue;
                         }
                     }

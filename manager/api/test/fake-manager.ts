@@ -287,6 +287,7 @@ export const sample = {
     subnetSize: 24,
     dataPathPort: 4789,
     meshPool: "10.200.0.0/16",
+    format: 2,
     removedNodes: [],
   }),
   node: (id: string, hostname: string, more: Partial<Node> = {}): Node => ({

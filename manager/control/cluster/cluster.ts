@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { NetworkId } from "../../../base/id.ts";
+import { stateFormat } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult, SeedCommand } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
@@ -31,6 +32,7 @@ export function seedCluster(draft: Draft, command: SeedCommand, context: Context
   draft.put("cluster", {
     id: clusterId,
     meta,
+    format: stateFormat,
     spec,
     rootCa,
     joinTokens,

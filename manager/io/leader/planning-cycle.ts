@@ -14,6 +14,7 @@ import { UnplannableError } from "../../plan/fault/unplannable.ts";
 import { type Entry, encodeEntry } from "../../store/codec.ts";
 import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
 import { countJsonBytes, EntrySize } from "../../store/entry-size.ts";
+import { migrateState } from "../../store/migration/state.ts";
 import type { State } from "../../store/state.ts";
 import type { Preparation } from "./preparer.ts";
 
@@ -147,6 +148,7 @@ function* attemptCycle(
   { context, plan, onInternalError }: CycleOptions,
 ): Pausable<PlanningCycle> {
   const draft = createDraft(state);
+  migrateState(draft, context.now);
   const size = new EntrySize();
   const outcomes: Outcome[] = [];
   for (const input of inputs) {

@@ -12,6 +12,7 @@ import { observe } from "../../control/observe.ts";
 import { managerFeatures } from "../../control/test/features.ts";
 import { decodeEntry, encodeEntry } from "../../store/codec.ts";
 import { createDraft, mergeDraft } from "../../store/draft.ts";
+import { migrateState } from "../../store/migration/state.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { captureSnapshot, restoreSnapshot } from "../../store/snapshot.ts";
 import { type AppliedChange, apply, createState, type State } from "../../store/state.ts";
@@ -116,6 +117,7 @@ export class TestLeader {
     this.state = restoreSink.finish(this.state.index);
     this.#cache = this.#createCache();
     const draft = createDraft(this.state);
+    migrateState(draft, this.now);
     const options = { now: this.now, mint: this.mint, dirty: "everything", cache: this.#cache } as const;
     this.wakeAt = plan(draft, options).wakeAt;
     return { changes: this.#commit(draft.changes()), results: [] };

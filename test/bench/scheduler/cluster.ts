@@ -185,5 +185,6 @@ const cluster: Cluster = {
   subnetSize: 24,
   dataPathPort: 4789,
   meshPool: "10.200.0.0/16",
+  format: 2,
   removedNodes: [],
 };

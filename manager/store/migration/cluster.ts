@@ -1,0 +1,5 @@
+import type { RowMigration } from "./migration.ts";
+
+export const clusterMigration: RowMigration = {
+  cluster: (cluster) => ({ ...cluster, format: 1 }),
+};

@@ -1,0 +1,15 @@
+import type { Instant } from "../../../base/clock.ts";
+import { stateFormat } from "../../../model/cluster/cluster.ts";
+import type { Draft } from "../draft.ts";
+import type { StateMigration } from "./migration.ts";
+
+/** Each migration sees the writes of the previous migrations. */
+const migrations: readonly StateMigration[] = [];
+
+/** Completes the migration of a format 1 state. Does nothing if a leader has already completed it. */
+export function migrateState(draft: Draft, now: Instant): void {
+  if ((draft.cluster()?.format ?? stateFormat) >= stateFormat) return;
+  for (const migrate of migrations) migrate(draft, now);
+  const cluster = draft.cluster();
+  if (cluster !== undefined) draft.put("cluster", { ...cluster, format: stateFormat });
+}
