@@ -12,8 +12,8 @@ const tolerances: readonly Tolerance[] = ["none", "nonEvacuating", "all"];
  * Returns the position in `tolerances` of the worst node conditions that the task accepts. The successor of a task that
  * still runs gains nothing on a node that it would have to leave again.
  */
-function getMaxLevel({ evacuates }: Task): number {
-  return tolerances.indexOf(evacuates === true ? "nonEvacuating" : "all");
+function getMaxLevel({ replaces }: Task): number {
+  return tolerances.indexOf(replaces?.reason === "evacuation" ? "nonEvacuating" : "all");
 }
 
 /** Returns the tolerance with which the next task is placed. This is slow, and serves only to explain a placement. */

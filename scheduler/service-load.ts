@@ -1,6 +1,7 @@
 import type { Instant } from "../base/clock.ts";
 import { addToCount } from "../base/collections.ts";
 import type { NodeId, TaskId } from "../base/id.ts";
+import { isCommand } from "../model/task/role.ts";
 import { isStartFailure } from "../model/task/start-failure.ts";
 import { hasFailed, isAssigned, isAvailable, isLive, type Task } from "../model/task/task.ts";
 
@@ -89,11 +90,11 @@ export class ServiceLoad {
   }
 
   #countTask(task: Task, by: 1 | -1): void {
-    if (isAvailable(task) && task.canary === undefined) {
+    if (isAvailable(task) && task.role.kind !== "canary") {
       this.#availableCount += by;
       if (task.restart === undefined) this.#healthyCount += by;
     }
-    if (!isLive(task) || task.nodeId === undefined || task.release !== undefined) return;
+    if (!isLive(task) || task.nodeId === undefined || isCommand(task)) return;
     if (isAssigned(task) && task.away === undefined) this.#reachableCount += by;
     this.#adjustCounts(task.nodeId, { live: by, staying: by, placed: isAssigned(task) ? by : 0 });
   }

@@ -294,7 +294,7 @@ test("says that skipping a failed release command leaves the dependent service o
   await deployTag(1);
   cluster.pauseTasks();
   await deployTag(2, { deploy: { labels: { "skein.release.command": "migrate" } } });
-  const task = [...cluster.world.state.tasks()].find(({ release }) => release !== undefined);
+  const task = [...cluster.world.state.tasks()].find(({ role }) => role.kind === "release");
   const report = { taskId: task?.id ?? asId<"task">(""), timestamp: cluster.world.now, message: "", exitCode: 1 };
   cluster.world.observe({ kind: "reports", nodeId: asId("m1"), reports: [{ ...report, state: "failed" }] });
   cluster.play("wait 1000");
@@ -466,7 +466,7 @@ test("prints a command that ends the hanging release command of an earlier revis
   cluster.pauseTasks();
   write(1, { image: "web:2", "x-skein": { release: { command: "migrate" } } });
   await run("stack deploy --resolve-image=never -d shop");
-  const task = [...cluster.world.state.tasks()].find(({ release }) => release !== undefined);
+  const task = [...cluster.world.state.tasks()].find(({ role }) => role.kind === "release");
   for (const state of ["ready", "running"] as const) {
     const reports = [{ taskId: task.id, state, timestamp: cluster.world.now, message: state }];
     cluster.world.observe({ kind: "reports", nodeId: task.nodeId, reports });

@@ -6,6 +6,7 @@ import type { Node } from "../../model/node/node.ts";
 import { findNodesByHostname } from "../../model/node/rejoin.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import { formatTaskName, type Service } from "../../model/service/service.ts";
+import { isCommand } from "../../model/task/role.ts";
 import type { Task } from "../../model/task/task.ts";
 import { findByIdOrName } from "./find.ts";
 
@@ -65,9 +66,9 @@ export function findContainer(view: View, key: string): Task {
 
 /** Returns the name that `skein service ps` shows, such as "web.1", "web.1.canary" or "web.release". */
 export function getListedTaskName(task: Task): string {
-  if (task.release !== undefined) return `${task.serviceName}.${task.run === undefined ? "release" : "run"}`;
+  if (isCommand(task)) return `${task.serviceName}.${task.role.kind}`;
   const name = getFullTaskName(task).slice(0, -task.id.length - 1);
-  return task.canary === undefined ? name : `${name}.canary`;
+  return task.role.kind !== "canary" ? name : `${name}.canary`;
 }
 
 function getFullTaskName({ serviceName, slot, nodeId, id }: Task): string {

@@ -14,6 +14,7 @@ import { isSame } from "../../model/service/spec-equality.ts";
 import { claimsStorage, isStoppingCandidate } from "../../model/task/backends.ts";
 import { awaitsFirstPrimary, passesPrimaryCheck, withholdsTraffic } from "../../model/task/checks.ts";
 import { getContainerDnsNames } from "../../model/task/dns-names.ts";
+import { isCommand } from "../../model/task/role.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";
 import { isMoveActive } from "../../model/volume/move.ts";
@@ -265,7 +266,7 @@ function getIngressKeys(service: Service | undefined): readonly string[] {
 /** Returns a fingerprint of the task fields that affect the service's load balancer backends and DNS records. */
 function getRecordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
-  if (task === undefined || task.release !== undefined) return "";
+  if (task === undefined || isCommand(task)) return "";
   const role = getTrafficRole(task);
   const primarySince = passesPrimaryCheck(task) ? `${task.status.checks?.primary?.since} ${task.away}` : "";
   if (role === "none" || (role === "draining" && !isStoppingCandidate(task)))
@@ -276,7 +277,7 @@ function getRecordsFingerprint(task: Task | undefined): string {
     withholdsTraffic(task.status.checks),
     primarySince,
     awaitsFirstPrimary(task),
-    task.canary,
+    task.role.kind === "canary" && (task.role.receivesTraffic ? "canary" : "hidden canary"),
     getContainerDnsNames(task),
     ports,
     wasOpen,

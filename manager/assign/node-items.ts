@@ -19,6 +19,7 @@ import {
   type TaskItem,
 } from "../../model/task/assignment.ts";
 import { getHostPortState } from "../../model/task/backends.ts";
+import { isCommand } from "../../model/task/role.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
@@ -177,8 +178,8 @@ function buildTaskItem(task: Task, registryAuth: string | undefined): TaskItem {
     attachments,
     gatewayAddress: task.gatewayAddress ?? "",
     ports: task.ports,
-    ...(task.release !== undefined && { isCommand: true }),
-    ...(task.run !== undefined && { isOneOff: true }),
+    ...(isCommand(task) && { isCommand: true }),
+    ...(task.role.kind === "run" && { isOneOff: true }),
     ...(task.genericResources === undefined ? {} : { genericResources: task.genericResources }),
     ...(task.volumeStoreId === undefined ? {} : { volumeStoreId: task.volumeStoreId }),
     ...(task.expectedVolumes === undefined ? {} : { expectedVolumes: task.expectedVolumes }),

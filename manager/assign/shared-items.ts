@@ -181,7 +181,7 @@ export function buildIngressItems(view: View, service: Service): readonly PortIt
   const listBackends = (group: readonly Task[]): PortItem["backends"] =>
     group.flatMap((task) => toBackends(view, task, 0)).sort(compareByAddress);
   const [backends, secondaries] = [listBackends(selected), others && listBackends(others)];
-  const canaries = new Map(tasks.flatMap((task) => (task.canary === undefined ? [] : [[task.id, task] as const])));
+  const canaries = new Map(tasks.flatMap((task) => (task.role.kind !== "canary" ? [] : [[task.id, task] as const])));
   const withTargetPort = (port: PortConfig, group: PortItem["backends"]): PortItem["backends"] =>
     group.flatMap((backend) => {
       const target = getTargetPort(port, canaries.get(backend.taskId));

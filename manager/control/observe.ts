@@ -12,6 +12,7 @@ import type { TaskReport } from "../../model/task/assignment.ts";
 import { awaitsFirstPrimary, type CheckResult, type CheckStatus, passesPrimaryCheck } from "../../model/task/checks.ts";
 import { withHostRecovery } from "../../model/task/host-recovery.ts";
 import { redactOutput } from "../../model/task/redact-output.ts";
+import { isCommand } from "../../model/task/role.ts";
 import { compareStates, isLive, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
@@ -207,8 +208,8 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
  * reported as running. The run must still be recorded, so that the replicas are scheduled on the node where the command
  * wrote to the volumes.
  */
-function isUnreportedReleaseRun({ release, status }: Task, { state }: TaskReport): boolean {
-  return release !== undefined && status.runningAt === undefined && (state === "complete" || state === "failed");
+function isUnreportedReleaseRun({ role, status }: Task, { state }: TaskReport): boolean {
+  return isCommand({ role }) && status.runningAt === undefined && (state === "complete" || state === "failed");
 }
 
 function withReportedDetails(status: TaskStatus, report: TaskReport, now: Instant): TaskStatus {

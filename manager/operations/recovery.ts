@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import type { NodeId } from "../../base/id.ts";
+import { isCommand } from "../../model/task/role.ts";
 import { isTerminal, markAbandoned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { findTasksUsingVolumes, isNodeLost, listTasks, type Replica } from "./replica.ts";
@@ -53,6 +54,6 @@ function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void 
  */
 export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Instant): void {
   const isReleaseOnLostNode = (task: Task): boolean =>
-    task.release !== undefined && !isTerminal(task) && task.nodeId !== undefined && isNodeLost(draft, task.nodeId);
+    isCommand(task) && !isTerminal(task) && task.nodeId !== undefined && isNodeLost(draft, task.nodeId);
   abandonTasks(draft, draft.tasksOfService(service.id).filter(isReleaseOnLostNode), now);
 }

@@ -2,6 +2,7 @@ import { precondition } from "../../base/error.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import { findSlotHold, listReleasedServices, type SlotHold } from "../../model/service/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
+import { isCommand } from "../../model/task/role.ts";
 import { isTerminal } from "../../model/task/task.ts";
 import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
@@ -26,14 +27,14 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
     .tasksOfService(id)
     .find(
       (task) =>
-        task.release !== undefined &&
+        isCommand(task) &&
         task.slot === hold.slot &&
         task.desiredState !== "ready" &&
         task.neverStarted !== true &&
         !isTerminal(task),
     );
   if (command !== undefined && current === undefined) {
-    const name = command.run === undefined ? "the release command" : `one-off task ${command.id}`;
+    const name = command.role.kind !== "run" ? "the release command" : `one-off task ${command.id}`;
     throw precondition(`${name} of service ${Name} is running: retry when it has finished`);
   }
   draft.put("service", { ...service, holds: [...(service.holds ?? []).filter((other) => other !== current), hold] });

@@ -16,6 +16,7 @@ import { withUpdateStatus } from "../../model/release/transitions.ts";
 import { getCurrentRevision, getRevisionsAfterRollback, withRollbackAuth } from "../../model/service/revision.ts";
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
 import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
+import { replicaRole } from "../../model/task/role.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { resolveSpec } from "../store/references.ts";
@@ -103,11 +104,9 @@ function applyAction(draft: Draft, service: ConfiguredService, action: Action, c
     case "updateStatus":
       draft.put("service", withUpdateStatus(draft.service(service.id) ?? service, action.status));
       return;
-    case "canary": {
-      const task = omit(assertPresent(draft.task(action.task.id), "the canary task"), ["canary"]);
-      draft.put("task", action.role === undefined ? task : { ...task, canary: action.role });
+    case "role":
+      draft.put("task", { ...assertPresent(draft.task(action.task.id), "the canary task"), role: action.role });
       return;
-    }
     case "rebalance":
       draft.put("service", { ...(draft.service(service.id) ?? service), rebalance: action.status });
       return;
@@ -134,7 +133,7 @@ function applyAction(draft: Draft, service: ConfiguredService, action: Action, c
 function start(draft: Draft, service: ConfiguredService, action: StartAction, cycle: ActionContext): void {
   const { now, mint, volumeLocator, clusterIndex } = cycle;
   const homeId = action.nodeId === undefined && action.canary === undefined ? volumeLocator.of(action.slot) : undefined;
-  const { slot, nodeId = homeId, startAfter, byUpdate, replaces, evacuates, restart } = action;
+  const { slot, nodeId = homeId, startAfter, origin, replaces, restart } = action;
   const stoppingTaskId = findStoppingPredecessor(draft, service, action, cycle);
   const startAfterTask = action.startAfterTask ?? stoppingTaskId;
   const task: Task = {
@@ -144,6 +143,8 @@ function start(draft: Draft, service: ConfiguredService, action: StartAction, cy
     serviceName: service.spec.Name,
     serviceLabels: service.spec.Labels,
     slot,
+    role: replicaRole,
+    origin,
     ...(nodeId === undefined ? {} : { nodeId }),
     ...(homeId === undefined ? {} : { homeId }),
     spec: cycle.spec,
@@ -157,11 +158,8 @@ function start(draft: Draft, service: ConfiguredService, action: StartAction, cy
     ports: service.endpoint.ports,
     ...(startAfter === undefined ? {} : { startAfter }),
     ...(startAfterTask === undefined ? {} : { startAfterTask }),
-    ...(action.replacesLost && { replacesLost: true }),
     ...(action.recoveryEndsAt !== undefined && { recoveryEndsAt: action.recoveryEndsAt }),
-    ...(byUpdate === undefined ? {} : { byUpdate }),
     ...(replaces === undefined ? {} : { replaces }),
-    ...(evacuates === undefined ? {} : { evacuates }),
     ...(restart === undefined ? {} : { restart }),
     ...getReleaseOrCanaryFields(service, cycle.spec, action),
   };

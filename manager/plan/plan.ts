@@ -9,6 +9,7 @@ import { findOperatedService } from "../../model/operation/operation.ts";
 import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { isMember } from "../../model/service/members.ts";
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
+import { isUpdateStep } from "../../model/task/origin.ts";
 import { isAssigned, isSuccessor } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { applyActions } from "./apply-actions.ts";
@@ -131,9 +132,9 @@ export function* planPausably(draft: Draft, options: PlanOptions): Pausable<{ re
 function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
   return draft.changes().flatMap((change) => {
     if (change.table !== "task" || change.row === undefined) return [];
-    const { status, serviceId, byUpdate } = change.row;
+    const { status, serviceId } = change.row;
     const isBlocked =
-      (byUpdate === true || isSuccessor(change.row)) && status.error !== undefined && !isAssigned(change.row);
+      (isUpdateStep(change.row) || isSuccessor(change.row)) && status.error !== undefined && !isAssigned(change.row);
     if (!isBlocked && isReplica(change.row)) return [];
     return status.error === draft.before("task", change.id)?.status.error ? [] : [serviceId];
   });

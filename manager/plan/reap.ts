@@ -4,6 +4,7 @@ import { limits, times } from "../../base/limit.ts";
 import { getDeletionTime } from "../../model/cluster/clock-jump.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { getRun } from "../../model/task/role.ts";
 import {
   compareByAge,
   holdsAddresses,
@@ -31,7 +32,7 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
   const removableTasks = tasks.filter((task) => task.desiredState === "remove" && canBeDeleted(draft, task));
   // Release tasks and canary tasks each have a separate history limit, so that they never push a replica's last task
   // out of the history.
-  const histories = tasks.every(isReplica) ? [tasks] : [...Map.groupBy(tasks, getHistoryKind).values()];
+  const histories = tasks.every(isReplica) ? [tasks] : [...Map.groupBy(tasks, ({ role }) => role.kind).values()];
   const tasksToDelete = [
     ...removableTasks,
     ...histories.flatMap((history) => findExcessHistory(draft, service, history)),
@@ -99,11 +100,6 @@ export function orphanTasks(
   return never;
 }
 
-function getHistoryKind({ release, canary, run }: Task): string {
-  if (run !== undefined) return "run";
-  return release !== undefined ? "release" : canary !== undefined ? "canary" : "replica";
-}
-
 function canBeDeleted(draft: Draft, task: Task): boolean {
   const isUnplaced = !isAssigned(task);
   return isUnplaced || isTerminal(task) || task.nodeId === undefined || draft.node(task.nodeId) === undefined;
@@ -117,7 +113,7 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   // A one-off task with a lease stays until its client has received the exit code. An abandoned task stays for as long
   // as its addresses are reserved.
   const stoppedTasks = tasks.filter(
-    (task) => task.desiredState === "shutdown" && !holdsAddresses(task) && task.run?.expiresAt === undefined,
+    (task) => task.desiredState === "shutdown" && !holdsAddresses(task) && getRun(task)?.expiresAt === undefined,
   );
   if (stoppedTasks.length <= limit) return [];
   // Keep the task that runs the current release command. The update needs the task's result, and clients show the

@@ -236,7 +236,7 @@ export function findLatestVolumeNode(tasks: readonly Task[]): NodeId | undefined
  * is the node to which the task was pinned. If the data has been moved since then, it is the destination of the move.
  */
 export function getVolumeNode(task: Task): NodeId | undefined {
-  if (task.canary !== undefined) return undefined; // A canary task is placed without regard to the replica's data.
+  if (task.role.kind === "canary") return undefined; // A canary task is placed without regard to the replica's data.
   return task.movedTo ?? (task.status.runningAt === undefined ? task.homeId : task.nodeId);
 }
 

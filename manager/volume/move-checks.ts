@@ -13,6 +13,7 @@ import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { findBlocker } from "../../model/operation/overlap.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
+import { isCommand } from "../../model/task/role.ts";
 import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";
 import {
   attractsTasks,
@@ -93,11 +94,11 @@ export function findSourceProblem(
     if (copy === undefined || !attractsTasks(copy) || getAvailability(view, copy) === "missing")
       return `volume ${name} does not exist on ${hostname}, or has been abandoned`;
     const users = findMountingTasks(view, copy).filter((task) => !mayShare(task, name));
-    if (users.some(({ serviceId, canary }) => serviceId === service.id && canary !== undefined))
+    if (users.some(({ serviceId, role }) => serviceId === service.id && role.kind === "canary"))
       return `volume ${name} on ${hostname} is also used by a canary task: promote the update or roll it back first`;
     const other = users.find((task) => !belongsToSlot(task, service, plan.slot));
     if (other === undefined) continue;
-    if (other.serviceId === service.id && other.release === undefined)
+    if (other.serviceId === service.id && !isCommand(other))
       return `volume ${name} on ${hostname} is also used by another replica: run one replica, or use one volume per slot, such as data-{{.Task.Slot}}`;
     // Name the other service only if it is in the same stack, because the caller may not have access to other stacks.
     const isVisible = other.serviceLabels[stackLabel] === service.spec.Labels[stackLabel];

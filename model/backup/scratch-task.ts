@@ -3,6 +3,7 @@ import { newMeta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import { backupLabel } from "../labels/features/backups.ts";
 import { getServingService } from "../release/hold.ts";
+import { replicaRole } from "../task/role.ts";
 import type { Task } from "../task/task.ts";
 import type { BackupRun } from "./run.ts";
 
@@ -35,6 +36,8 @@ export function getScratchTask(view: View, { id, job, service: subject, slot, me
     specVersion: service.specVersion,
     desiredState: "running",
     status: { state: "assigned", timestamp: meta.createdAt, message: "" },
+    role: replicaRole,
+    origin: "slot",
     attachments: [],
     ports: [],
   };

@@ -9,6 +9,7 @@ import type { PortConfig } from "../service/spec.ts";
 import { canStay, isSame } from "../service/spec-equality.ts";
 import { isReady, selectBackends } from "../task/backends.ts";
 import type { ClosedPorts } from "../task/closed-ports.ts";
+import { isCommand } from "../task/role.ts";
 import { isLive, isTerminal, type Task } from "../task/task.ts";
 import type { HttpRoute } from "./route.ts";
 import { findServingRoute, isLessRestricted } from "./serving-route.ts";
@@ -97,7 +98,7 @@ function isPreview(service: Service, { name }: HttpRoute): boolean {
 /** Returns the tasks that the proxies use for the route. */
 export function selectRouteTasks(service: Service, route: HttpRoute, tasks: readonly Task[]): readonly Task[] {
   return isPreview(service, route)
-    ? tasks.filter((task) => isReady(task) && task.canary !== undefined)
+    ? tasks.filter((task) => isReady(task) && task.role.kind === "canary")
     : selectBackends(service, tasks);
 }
 
@@ -133,7 +134,7 @@ export function withOlderRoutePorts(
     }
   }
   for (const task of view.tasksOfService(before.id))
-    if (!isTerminal(task) && task.release === undefined) versions.set(task.specVersion, task);
+    if (!isTerminal(task) && !isCommand(task)) versions.set(task.specVersion, task);
   versions.delete(after.specVersion);
   const older = [...versions.values()].map((version) => ({
     specVersion: version.specVersion,
@@ -177,7 +178,7 @@ export function withHttpRoutePorts(
   task?: Task,
 ): readonly PortConfig[] {
   const routes = service === undefined ? [] : getServiceSettings(service.spec).routes;
-  if (service === undefined || routes.length === 0 || task?.release !== undefined) return ports;
+  if (service === undefined || routes.length === 0 || (task !== undefined && isCommand(task))) return ports;
   const targets = task === undefined ? new Set(routes.map(({ port }) => port)) : listTaskPorts(service, task);
   return [
     ...ports,

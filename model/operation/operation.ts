@@ -10,6 +10,7 @@ import { findSlotHold } from "../service/hold.ts";
 import type { Service } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { findUnfinishedRevision } from "../stack/stack.ts";
+import { isCommand } from "../task/role.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../task/task.ts";
 import { isMoveInProgress } from "../volume/move.ts";
 
@@ -100,7 +101,7 @@ function listDeploys(view: OperationView, { spec }: Service): readonly Operation
 function listOneOffTasks(view: OperationView, service: Service): readonly Operation[] {
   const isQueued = (task: Task): boolean => task.desiredState === "ready" && !isTerminal(task);
   return [...view.tasksOfService(service.id)]
-    .filter((task) => task.run !== undefined && (isQueued(task) || runsCommand(view, task)))
+    .filter((task) => task.role.kind === "run" && (isQueued(task) || runsCommand(view, task)))
     .map((task) => ({
       kind: "run",
       name: `one-off task ${task.id}`,
@@ -118,7 +119,7 @@ function listUpdateOperations(view: OperationView, service: Service): readonly O
   // A release command outlives its update, because a rollback or another update never interrupts the command.
   const mayHaveReleaseTask = hasEverHad(service, ({ Labels }) => Labels[releaseLabels.command] !== undefined);
   const tasks = mayHaveReleaseTask ? [...view.tasksOfService(service.id)] : [];
-  const running = tasks.filter((task) => task.run === undefined && runsCommand(view, task));
+  const running = tasks.filter((task) => task.role.kind !== "run" && runsCommand(view, task));
   const isCurrent = running.some(({ id }) => id === service.updateStatus?.hold?.releaseTaskId);
   if (isCurrent) return [{ kind: "release", name: "the release command" }];
   const earlier: readonly Operation[] =
@@ -152,7 +153,7 @@ export function getUpdateOperation({ spec, updateStatus }: Service): Operation |
  * left out: it may never end, and other operations must not wait for it forever.
  */
 function runsCommand(view: OperationView, task: Task): boolean {
-  if (task.release === undefined || !isAssigned(task) || isTerminal(task)) return false;
+  if (!isCommand(task) || !isAssigned(task) || isTerminal(task)) return false;
   if (task.desiredState === "ready" || task.neverStarted === true) return false;
   const isUnkillable = !isDesiredAlive(task) && task.status.error !== undefined;
   return !isUnkillable && task.nodeId !== undefined && view.node(task.nodeId)?.status.state !== "down";

@@ -5,6 +5,7 @@ import type { View } from "../cluster/view.ts";
 import { isSameRegistry } from "../service/registry-auth.ts";
 import type { ConfiguredService, Service, TaskConfig, UpdateStatus } from "../service/service.ts";
 import type { ServiceSpec, TaskSpec } from "../service/spec.ts";
+import { isCommand } from "../task/role.ts";
 import { isTerminal, type Task } from "../task/task.ts";
 
 /*
@@ -89,17 +90,17 @@ export function getReportedUpdateState({ state, hold }: UpdateStatus): UpdateSta
 
 /** Whether the task is one of the service's replicas, as opposed to a release task or a canary task. */
 export function isReplica(task: Task): boolean {
-  return task.release === undefined && task.canary === undefined;
+  return task.role.kind === "replica";
 }
 
 /** Whether the task was created from the serving config of a held update, as opposed to the requested config. */
 export function hasServingConfig(task: Task): boolean {
-  return isReplica(task) || task.run !== undefined;
+  return isReplica(task) || task.role.kind === "run";
 }
 
 /** Whether the task must be excluded from both DNS and load balancing. */
 export function isExcludedFromTraffic(task: Task): boolean {
-  return task.release !== undefined || task.canary === "standby";
+  return isCommand(task) || (task.role.kind === "canary" && !task.role.receivesTraffic);
 }
 
 /**

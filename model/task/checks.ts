@@ -6,6 +6,7 @@ import { getRequestedService } from "../release/hold.ts";
 import type { Service } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { canStay, isSame } from "../service/spec-equality.ts";
+import { isCommand } from "./role.ts";
 import type { Task } from "./task.ts";
 
 /*
@@ -70,7 +71,7 @@ export function describeMissingPrimary(running: readonly Task[]): string | undef
  * yet to replace keeps the checks of its own spec, because all old tasks could fail the new checks at the same time.
  */
 export function getTaskChecks(service: Service, task: Task): Checks {
-  if (task.release !== undefined) return {};
+  if (isCommand(task)) return {};
   const { spec, specVersion, previousSpec } = getRequestedService(service);
   if (task.specVersion === specVersion || matches(task, spec)) return getServiceSettings(spec).checks;
   return previousSpec !== undefined && matches(task, previousSpec)

@@ -2,10 +2,11 @@ import type { Instant } from "../../base/clock.ts";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
 import { isDiskFullError } from "../node/full-disk.ts";
-import type { TaskRun } from "../run/run.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
 import type { CheckStatuses } from "./checks.ts";
 import type { ClosedPorts } from "./closed-ports.ts";
+import { replacesLostTask, type TaskOrigin } from "./origin.ts";
+import { isCommand, type TaskRole } from "./role.ts";
 
 /**
  * One container of a service. The spec, service, slot and assigned node are immutable, so any change creates a new
@@ -19,6 +20,8 @@ export interface Task {
   readonly serviceLabels: Labels;
   /** Starts at 1 for replicated services. It is 0 for global services, whose tasks are identified by node. */
   readonly slot: number;
+  readonly role: TaskRole;
+  readonly origin: TaskOrigin;
   readonly nodeId?: NodeId;
   readonly spec: TaskSpec;
   readonly specVersion: number;
@@ -36,8 +39,6 @@ export interface Task {
   readonly ports: readonly PortConfig[];
   /** The earliest time at which a task with the desired state `ready` is promoted to `running`. */
   readonly startAfter?: Instant;
-  /** Set if the task replaces a task that was lost with its node, or interrupted. Such a restart uses no attempt. */
-  readonly replacesLost?: true;
   /** Set after an interruption, or a failure on a full disk. Replacements inherit it. See host-recovery.ts. */
   readonly recoveryEndsAt?: Instant;
   /**
@@ -106,23 +107,17 @@ export interface Task {
    * start, so it is not running, regardless of what its node reports.
    */
   readonly neverStarted?: boolean;
-  /**
-   * Set if the task was created by an update instead of a restart. Such tasks count towards the update's failure ratio.
-   */
-  readonly byUpdate?: boolean;
   /** The old task on another node that this task replaces. The old task is stopped once this task is running. */
-  readonly replaces?: TaskId;
+  readonly replaces?: TaskMove;
+}
+
+export interface TaskMove {
+  readonly taskId: TaskId;
   /**
-   * Set if this task replaces an old task whose node is no longer eligible. If the old task's node becomes eligible
-   * again before this task is running, the replacement is cancelled.
+   * In an `evacuation`, the old task's node is no longer eligible. If that node becomes eligible again before the new
+   * task is running, the move is cancelled.
    */
-  readonly evacuates?: boolean;
-  /** Set if the task runs the service's release command. Such a task is not a replica. */
-  readonly release?: { readonly timeoutMs: number };
-  /** Set on a one-off task. Such a task also has `release`, which excludes it from the replicas and from traffic. */
-  readonly run?: TaskRun;
-  /** Set on a canary task until its update is promoted. A `standby` task receives no traffic. */
-  readonly canary?: "serving" | "standby";
+  readonly reason: "evacuation" | "rebalance";
 }
 
 export interface TaskRestart {
@@ -332,7 +327,7 @@ export function markOrphaned(task: Task, now: Instant): Task {
 
 /** Sets `isAbandoned` on a task that may still have clients. */
 export function markAbandoned(task: Task): Task {
-  return mayBeRunning(task) && task.release === undefined ? { ...task, isAbandoned: true } : task;
+  return mayBeRunning(task) && !isCommand(task) ? { ...task, isAbandoned: true } : task;
 }
 
 /** Whether the task's addresses must not be given to another task. */
@@ -342,7 +337,7 @@ export function holdsAddresses(task: Task): boolean {
 
 /** Whether the task's creation used an attempt of the restart policy. Only restarts set `startAfter`. */
 export function isAttempt(task: Task): boolean {
-  const isCausedByHost = task.replacesLost === true || task.recoveryEndsAt !== undefined || failedOnFullDisk(task);
+  const isCausedByHost = replacesLostTask(task) || task.recoveryEndsAt !== undefined || failedOnFullDisk(task);
   return task.startAfter !== undefined && !isCausedByHost;
 }
 
@@ -352,7 +347,7 @@ export function failedOnFullDisk(task: Task): boolean {
 }
 
 export function isUnplacedReplacement(task: Task): boolean {
-  return task.replacesLost === true && !isAssigned(task);
+  return replacesLostTask(task) && !isAssigned(task);
 }
 
 export function compareByAge(left: Task, right: Task): number {

@@ -18,7 +18,7 @@ export function getTrafficRole(task: Task): TrafficRole {
   const { state, isStarted, isInterrupted } = task.status;
   const isReachable = task.away === undefined;
   if (isExcludedFromTraffic(task))
-    return task.canary !== undefined && isReachable && wasLastRunning(task) && !withholdsTraffic(task.status.checks)
+    return task.role.kind === "canary" && isReachable && wasLastRunning(task) && !withholdsTraffic(task.status.checks)
       ? "preview"
       : "none";
   if (!isDesiredAlive(task)) return state === "running" ? "draining" : "none";

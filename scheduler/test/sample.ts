@@ -2,6 +2,7 @@ import { asId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import type { Node, NodeDescription } from "../../model/node/node.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
+import { replicaRole } from "../../model/task/role.ts";
 import type { Task, TaskState } from "../../model/task/task.ts";
 
 /** Creates a ready node for tests. */
@@ -47,6 +48,8 @@ export function sampleTask(
     specVersion: 1,
     desiredState: "running",
     status: { state, timestamp: 0, message: "" },
+    role: replicaRole,
+    origin: "slot",
     attachments: [],
     ports: [],
     ...rest,

@@ -11,6 +11,8 @@ import { getUpdateOrder, startsReplacementFirst } from "../../model/labels/updat
 import { isImmediateDrain } from "../../model/node/node.ts";
 import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
+import { isUpdateStep } from "../../model/task/origin.ts";
+import { isCommand } from "../../model/task/role.ts";
 import {
   compareStates,
   isAvailable,
@@ -86,7 +88,7 @@ function checkSuccessorPrepared({ state }: TestLeader, old: Task): void {
   if (!satisfiesConstraints(parseConstraints(old.spec.Placement?.Constraints ?? []), node) || old.crowded === true)
     return;
   const successors = [...state.tasksOfService(service.id)].filter(
-    (task) => isSuccessor(task) && task.byUpdate === true && task.startAfterTask === old.id && isLive(task),
+    (task) => isSuccessor(task) && isUpdateStep(task) && task.startAfterTask === old.id && isLive(task),
   );
   for (const { id, status } of successors) {
     const hasNoAddress = status.state === "new" && status.error !== undefined;
@@ -199,7 +201,7 @@ function getNames(task: Task | undefined): readonly string[] {
 function checkTaskCounts(state: State, service: Service): void {
   const allTasks = [...state.tasksOfService(service.id)];
   assertInvariant(
-    !isStopped(service.spec) || !allTasks.some((task) => isLive(task) && task.run === undefined),
+    !isStopped(service.spec) || !allTasks.some((task) => isLive(task) && task.role.kind !== "run"),
     `${service.spec.Name} is stopped and has live tasks`,
   );
   const tasks = allTasks.filter(isReplica);
@@ -245,7 +247,7 @@ function checkTaskCounts(state: State, service: Service): void {
  */
 function replacesLiveTask(state: State, task: Task, live: readonly Task[]): boolean {
   if (task.replaces === undefined) return false;
-  const previous = state.task(task.replaces);
+  const previous = state.task(task.replaces.taskId);
   return previous === undefined || live.includes(previous) || replacesLiveTask(state, previous, live);
 }
 
@@ -300,7 +302,7 @@ function checkNodeAllowed(state: State, task: Task): void {
   const isDown = node?.status.state === "down";
   const isKnown = task.away !== undefined || compareStates(task.status.state, "assigned") < 0;
   assertInvariant(
-    !isDown || isKnown || task.desiredState === "ready" || task.release !== undefined,
+    !isDown || isKnown || task.desiredState === "ready" || isCommand(task),
     `${task.id} is not marked away even though its node is down`,
   );
   // If a task is waiting for the node that has its volume, the task has not been placed on that node yet.
@@ -309,7 +311,7 @@ function checkNodeAllowed(state: State, task: Task): void {
   const mayLinger =
     service !== undefined && node !== undefined && mayStayOnDrainedNode(service, task) && !isImmediateDrain(node);
   assertInvariant(
-    isDown || isWaiting || !isDrained || mayLinger || awaitsMove(state, task) || task.release !== undefined,
+    isDown || isWaiting || !isDrained || mayLinger || awaitsMove(state, task) || isCommand(task),
     `${task.id} is live on the drained node ${task.nodeId}`,
   );
 }

@@ -9,6 +9,7 @@ import { getMajority, keepsMajority } from "../../../model/service/members.ts";
 import { getMode, isJob, type Mode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../../../model/service/spec.ts";
 import { failsReadyCheck } from "../../../model/task/checks.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { withTaskNetworks } from "./adjust-spec.ts";
 import { buildResponse, convertMeta, formatOptionalRfc3339, formatRfc3339, zeroTime } from "./meta.ts";
@@ -110,7 +111,7 @@ export function omitStoppingTasksOnDownNodes(view: View, tasks: Iterable<Task>):
 export function countTasks(service: Service, tasks: Iterable<Task>): answer.TaskCounts {
   const mode = getMode(service.spec.Mode);
   const countedTasks = [...tasks].filter((task) =>
-    isJob(service.spec) ? task.jobIteration === service.jobIteration : task.release === undefined,
+    isJob(service.spec) ? task.jobIteration === service.jobIteration : !isCommand(task),
   );
   const count = (accepts: (task: Task) => boolean): number => countedTasks.filter(accepts).length;
   const countDesiredTasks = (): number => {

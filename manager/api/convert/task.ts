@@ -9,6 +9,7 @@ import { getVni } from "../../../model/network/encryption.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { type CheckStatus, describeUnready } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { type DesiredState, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import type { IngressLookup } from "./ingress-attachment.ts";
 import { buildResponse, convertMeta, formatRfc3339, vniOption } from "./meta.ts";
@@ -41,8 +42,8 @@ export function convertTask(task: Task, context: TaskContext): answer.Task {
     ServiceID: task.serviceId,
     // Omit the slot for a task that runs a release command, so that clients do not mistake the task for the newest
     // replica in that slot. The task is assigned to slot 1 only so that it can use the volumes of that slot.
-    Slot: task.slot === 0 || task.release !== undefined ? undefined : task.slot,
-    Role: task.release === undefined ? task.canary && "canary" : task.run === undefined ? "release" : "run",
+    Slot: task.slot === 0 || isCommand(task) ? undefined : task.slot,
+    Role: task.role.kind === "replica" ? undefined : task.role.kind,
     NodeID: task.nodeId,
     Status: convertStatus(task, context),
     DesiredState: getReportedDesiredState(task, now),
@@ -121,14 +122,14 @@ function describeRetry(
 
 /** Explains why a task is waiting. The text goes into the error field, because task lists show that field. */
 function describeWaitReason(
-  { desiredState, status, startAfter = 0, restart, away, serviceLabels, release }: Task,
+  { desiredState, status, startAfter = 0, restart, away, serviceLabels, role }: Task,
   now: Instant,
 ): string | undefined {
   if (isTerminal({ status })) return undefined;
   if (status.isInterrupted === true)
     return "interrupted by an event on its node, such as a reboot; not ready again yet";
   if (away !== undefined) return `node has been down for ${formatWaitTime(now - away)}; task state is unknown`;
-  if (desiredState !== "ready" || release !== undefined) return undefined;
+  if (desiredState !== "ready" || isCommand({ role })) return undefined;
   if (restart !== undefined && startAfter > now) {
     return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${restart.attempt}: ${restart.error}`;
   }

@@ -33,6 +33,7 @@ import { getReportedUpdateState, getRequestedService } from "../../../model/rele
 import { getCurrentRevision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 
 /*
@@ -189,7 +190,7 @@ function summarizeService(service: Service): LiveService | undefined {
 /** Returns undefined for tasks that have exited and been replaced. The service page requests those separately. */
 function summarizeTask(task: Task): LiveTask | undefined {
   // Also omit tasks that run a release command, because the dashboard would count them as replicas of the service.
-  if ((!isDesiredAlive(task) && isTerminal(task)) || task.release !== undefined) return undefined;
+  if ((!isDesiredAlive(task) && isTerminal(task)) || isCommand(task)) return undefined;
   const { id, serviceId, slot, nodeId, status, desiredState, away, restart } = task;
   return {
     id,

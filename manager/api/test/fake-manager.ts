@@ -19,6 +19,7 @@ import type { Move } from "../../../model/service/rebalance.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service, SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { replicaRole } from "../../../model/task/role.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { listStacks } from "../../authz/rbac/stack-owner.ts";
 import { requireAccess } from "../../control/test/features.ts";
@@ -338,6 +339,8 @@ export const sample = {
     specVersion: service.specVersion,
     desiredState: "running",
     status: { state: "running", timestamp: at, message: "started", containerId: "c0ffee", pid: 42 },
+    role: replicaRole,
+    origin: "slot",
     attachments: [],
     ports: [],
     ...more,

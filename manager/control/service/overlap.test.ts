@@ -4,6 +4,7 @@ import { asId } from "../../../base/id.ts";
 import { describeOperations } from "../../../model/operation/describe.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { overlap } from "../../../model/operation/overlap.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { Simulation } from "../../features/backups/control/test/simulation.ts";
 import { findRefreshObstacle } from "../../features/standby/io/refresh.ts";
@@ -38,7 +39,7 @@ function createCluster({ hasVolumes }) {
       cluster.settle();
     },
     endRelease(state) {
-      const { id: taskId, nodeId } = listTasks().find((task) => task.release !== undefined && isLive(task));
+      const { id: taskId, nodeId } = listTasks().find((task) => isCommand(task) && isLive(task));
       const report = { taskId, state, timestamp: cluster.leader.now, message: state };
       cluster.leader.observe({ kind: "reports", nodeId, reports: [report] });
     },
@@ -46,7 +47,7 @@ function createCluster({ hasVolumes }) {
       listTasks().some(
         (task) =>
           task.spec.ContainerSpec.Image.startsWith(image) &&
-          (task.release !== undefined) === isRelease &&
+          isCommand(task) === isRelease &&
           task.status.runningAt !== undefined,
       ),
   });

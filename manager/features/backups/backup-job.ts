@@ -13,6 +13,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { compareStates, isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import {
   findTasksUsingVolumes,
@@ -195,12 +196,12 @@ export function describeOtherWriter(view: View, replica: Replica, volumes: NodeV
   const ownTasks = listTasks(view, replica).map(({ id }) => id);
   const writer = findWriters(view, volumes).find(({ id }) => !ownTasks.includes(id));
   if (writer === undefined) return undefined;
-  if (writer.serviceId === service.id && writer.canary !== undefined)
+  if (writer.serviceId === service.id && writer.role.kind === "canary")
     return { obstacle: "a canary task can also write to the volumes: promote the update or roll it back first" };
   const name = isInStack(writer, service) ? `a task of service ${writer.serviceName}` : "a task of another stack";
   return {
     obstacle: `${name} can also write to the volumes: stop that task, make its mount read-only, or change ${backupLabel.mode}`,
-    isBrief: !isLive(writer) || writer.jobIteration !== undefined || writer.release !== undefined,
+    isBrief: !isLive(writer) || writer.jobIteration !== undefined || isCommand(writer),
   };
 }
 

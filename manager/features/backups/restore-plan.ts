@@ -404,7 +404,7 @@ function requireExclusiveVolumes(view: View, replica: Replica, nodeId: NodeId, j
     const users = findTasksUsingVolumes(view, nodeId, [name]).filter(
       (task) => isLive(task) && !isSidecar(view, replica.service, task, name),
     );
-    if (users.some(({ serviceId, canary }) => serviceId === replica.service.id && canary !== undefined))
+    if (users.some(({ serviceId, role }) => serviceId === replica.service.id && role.kind === "canary"))
       throw precondition(`volume ${name} is also used by a canary task: promote the update or roll it back first`);
     const other = users.find((task) => task.serviceId !== replica.service.id || task.slot !== replica.slot);
     if (other === undefined) continue;

@@ -159,9 +159,8 @@ function createRun(draft: Draft, { id, user, request }: CreateRun, { now, mint }
     status: { state: "new", timestamp: now, message: "created" },
     attachments: [],
     ports: [],
-    // After a downgrade, the leader sees a release command that has timed out, and stops it.
-    release: { timeoutMs: 0 },
-    run: { user, ...(request.Detach !== true && { expiresAt: now + runLeaseMs, awaitsClient: true }) },
+    origin: "slot",
+    role: { kind: "run", user, ...(request.Detach !== true && { expiresAt: now + runLeaseMs, awaitsClient: true }) },
   };
   draft.put("task", withAttachments(draft, service, task, new Set()));
   return { id: task.id, warnings: [] };
@@ -178,7 +177,7 @@ function findObstacle(draft: Draft, service: ConfiguredService, slot: number, re
   const shared = Mounts.find(isDataMount);
   if (shared !== undefined && request.Args === undefined && request.Entrypoint === undefined)
     return `its own command would start a second server on the files in ${shared.Target}: specify a command, such as sh`;
-  const runs = draft.tasksOfService(service.id).filter((task) => task.run !== undefined && isLive(task));
+  const runs = draft.tasksOfService(service.id).filter((task) => task.role.kind === "run" && isLive(task));
   if (runs.length >= maxRunsPerService)
     return `it already has ${runs.length} one-off tasks: stop one with "skein service run --cancel ${runs[0]?.id}"`;
   const conflict = admit(draft, service, { kind: "run", slot });
@@ -187,8 +186,8 @@ function findObstacle(draft: Draft, service: ConfiguredService, slot: number, re
 
 function advanceRun(draft: Draft, { taskId, step }: AdvanceRun, { now }: Context): CommandResult {
   const task = draft.task(taskId);
-  if (task?.run === undefined || task.desiredState === "remove") return done;
-  const run = { ...(step === "start" ? omit(task.run, ["awaitsClient"]) : task.run), expiresAt: now + runLeaseMs };
-  draft.put("task", step === "remove" ? withDesiredState(task, "remove", now) : { ...task, run });
+  if (task?.role.kind !== "run" || task.desiredState === "remove") return done;
+  const role = { ...(step === "start" ? omit(task.role, ["awaitsClient"]) : task.role), expiresAt: now + runLeaseMs };
+  draft.put("task", step === "remove" ? withDesiredState(task, "remove", now) : { ...task, role });
   return done;
 }

@@ -119,7 +119,7 @@ describe("order", () => {
     });
 
     test("is not restarted by a stack rollback", async () => {
-      const tasks = cluster.runningTasks.filter(({ canary }) => canary === undefined);
+      const tasks = cluster.runningTasks.filter(({ role }) => role.kind !== "canary");
       await cluster.admin.rollBack();
       await cluster.finish();
       expect([cluster.states.at(-1), cluster.runningTasks]).toEqual(["succeeded", tasks]);
@@ -194,7 +194,9 @@ describe("release commands with the same image", () => {
     admin: `image=app:${tag} skein.release.command=seed ${options}`,
   });
   const listReplicaImages = () =>
-    new Set(cluster.runningTasks.flatMap(({ release, spec }) => (release ? [] : [spec.ContainerSpec.Image])));
+    new Set(
+      cluster.runningTasks.flatMap(({ role, spec }) => (role.kind === "release" ? [] : [spec.ContainerSpec.Image])),
+    );
 
   test("run one at a time, and before every rollout", async () => {
     await cluster.deploy(file(1));

@@ -2,6 +2,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 
@@ -14,7 +15,7 @@ function isDown(view: View, id: NodeId | undefined): id is NodeId {
 /** Returns the replicas and canary tasks that are known to run, and are not being stopped. */
 export function listConfirmedTasks(view: View, { id }: Service): readonly Task[] {
   return [...view.tasksOfService(id)].filter(
-    (task) => task.release === undefined && isRunning(task) && task.away === undefined && !isDown(view, task.nodeId),
+    (task) => !isCommand(task) && isRunning(task) && task.away === undefined && !isDown(view, task.nodeId),
   );
 }
 

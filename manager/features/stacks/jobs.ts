@@ -23,7 +23,7 @@ export function describeSkippedJob(name: string, verb: "start" | "update --force
 export function findMigrationDeadline(view: View, stack: string, { id, spec }: ConfiguredService): Instant | undefined {
   if (!runsOnDeploy(spec)) return undefined;
   const task = [...view.tasksOfService(id)].find(
-    (each) => each.run === undefined && isDesiredAlive(each) && each.status.state === "running",
+    (each) => each.role.kind !== "run" && isDesiredAlive(each) && each.status.state === "running",
   );
   const entries = listDeploys(view, stack).flatMap(({ plan }) => plan.services);
   if (task === undefined || !entries.some(({ dependsOn }) => dependsOn.includes(spec.Name))) return undefined;

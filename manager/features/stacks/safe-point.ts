@@ -19,9 +19,9 @@ export function findEarlierWork(
   const blocker = getBlocker(findConflict(view, operations, { kind: "deploy" }));
   if (blocker === undefined) return undefined;
   const task = [...view.tasksOfService(service.id)].find(
-    ({ release, run, desiredState }) => release !== undefined && run === undefined && desiredState === "complete",
+    ({ role, desiredState }) => role.kind === "release" && desiredState === "complete",
   );
-  const hint = task?.release === undefined ? "" : formatHint(task.release.timeoutMs, `run --cancel ${task.id}`);
+  const hint = task?.role.kind !== "release" ? "" : formatHint(task.role.timeoutMs, `run --cancel ${task.id}`);
   return { reason: `${blocker.name} of ${Name}${hint}`, until: never };
 }
 

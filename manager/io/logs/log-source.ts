@@ -4,6 +4,7 @@ import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import type { TimestampedLogLine } from "../../../base/log-position.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getRun } from "../../../model/task/role.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogRecord, LogsRequest, LogTask } from "../../api/backend.ts";
 import type { Session } from "../dispatcher/session.ts";
@@ -54,7 +55,7 @@ export type PlacedTask = Task & { readonly nodeId: NodeId };
 
 /** Whether the task has had a container, and therefore has a log. */
 export function hasLog(task: Task): task is PlacedTask {
-  if (task.run?.expiresAt !== undefined) return false; // The output of an attached one-off task goes only to its client.
+  if (getRun(task)?.expiresAt !== undefined) return false; // The output of an attached one-off task goes only to its client.
   const { state, containerId } = task.status;
   return task.nodeId !== undefined && containerId !== undefined && compareStates(state, "starting") >= 0;
 }

@@ -1,5 +1,6 @@
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import { isReplica } from "../../../model/release/hold.ts";
+import { getRun, isCommand } from "../../../model/task/role.ts";
 import { isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 
 /** A slot number, or the node ID for a global service. */
@@ -88,14 +89,14 @@ export class SlotIndex {
 
 /** Whether a task waits for its start time or for its node. */
 function isWaiting(task: Task): boolean {
-  const { desiredState, nodeId, status, away, evacuates, startAfter } = task;
-  if (task.run?.expiresAt !== undefined) return desiredState !== "remove"; // The lease must be checked.
+  const { desiredState, nodeId, status, away, replaces, startAfter } = task;
+  if (getRun(task)?.expiresAt !== undefined) return desiredState !== "remove"; // The lease must be checked.
   // Always treat a task that runs a release command as waiting, because the command's timeout must be checked.
-  if (task.release !== undefined) return isLive(task);
+  if (isCommand(task)) return isLive(task);
   // The task terminated before it was started. Its slot is retried at `startAfter`.
   if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined;
   // This replacement task is on a down node, so the original task is still waiting to be replaced.
-  if (away !== undefined && evacuates === true) return true;
+  if (away !== undefined && replaces?.reason === "evacuation") return true;
   return desiredState === "ready" || (nodeId !== undefined && status.state === "pending");
 }
 

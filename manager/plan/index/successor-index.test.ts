@@ -14,7 +14,7 @@ function reserving(cpus: number) {
 }
 
 function successor(id: string, part: Parameters<typeof sampleTask>[1] = {}): Task {
-  return sampleTask(id, { desiredState: "ready", startAfterTask: old.id, byUpdate: true, ...part });
+  return sampleTask(id, { desiredState: "ready", startAfterTask: old.id, origin: "update", ...part });
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
+import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isSuccessor, type Task } from "../../../model/task/task.ts";
 import type { PlacementFailure } from "../../../scheduler/placement-failure.ts";
 
@@ -126,7 +127,7 @@ interface GroupKey {
 export function getGroupKey(task: Task): GroupKey {
   const { serviceId, specVersion, nodeId, startAfterTask } = task;
   // Each one-off task has its own spec, so it needs its own group.
-  if (task.run !== undefined) return { serviceId, specVersion, nodeId, predecessor: task.id };
+  if (task.role.kind === "run") return { serviceId, specVersion, nodeId, predecessor: task.id };
   return { serviceId, specVersion, nodeId, predecessor: isPlacedAlone(task) ? startAfterTask : undefined };
 }
 
@@ -135,7 +136,7 @@ export function getGroupKey(task: Task): GroupKey {
  * created. A successor may use the resources of its running predecessor, but the other tasks in a group may not.
  */
 export function isPlacedAlone(task: Task): boolean {
-  return task.byUpdate === true && task.nodeId === undefined && isSuccessor(task);
+  return isUpdateStep(task) && task.nodeId === undefined && isSuccessor(task);
 }
 
 /** Whether two tasks of one service belong to the same group. */

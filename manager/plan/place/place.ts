@@ -8,6 +8,8 @@ import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { getServingService, hasServingConfig } from "../../../model/release/hold.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
+import { isUpdateStep } from "../../../model/task/origin.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressExplanation } from "../../../scheduler/filter.ts";
@@ -204,7 +206,7 @@ class GroupPlacer {
     const first = this.#getOldestTask();
     const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
     this.isSingleTaskGroup = isPlacedAlone(first);
-    const isStartFirst = first.byUpdate === true && !this.isSingleTaskGroup;
+    const isStartFirst = isUpdateStep(first) && !this.isSingleTaskGroup;
     const tasksBeingReplaced = isStartFirst
       ? findTasksBeingReplaced(first, this.#draft.tasksOfService(first.serviceId))
       : [];
@@ -270,7 +272,7 @@ class GroupPlacer {
   #createVolumeLocator(task: Task): SlotVolumeLocator | undefined {
     // Only a spec without volume affinity can have canary tasks, although the running version may still have affinity.
     const row =
-      hasNodeVolumes(task.spec) && task.canary === undefined ? this.#draft.service(task.serviceId) : undefined;
+      hasNodeVolumes(task.spec) && task.role.kind !== "canary" ? this.#draft.service(task.serviceId) : undefined;
     const service = row !== undefined && hasServingConfig(task) ? getServingService(row) : row;
     if (service === undefined || !followsVolumes(service)) return undefined;
     return new SlotVolumeLocator(this.#draft, service, new TasksBySlot(this.#draft, service, this.#cycle.clusterIndex));
@@ -362,8 +364,7 @@ class GroupPlacer {
 
   /** Builds the placement requirements that all tasks in the group share. */
   #buildGroup(task: Task): Group {
-    const ports =
-      task.release === undefined ? withHttpRoutePorts(task.ports, this.#draft.service(task.serviceId)) : task.ports;
+    const ports = !isCommand(task) ? withHttpRoutePorts(task.ports, this.#draft.service(task.serviceId)) : task.ports;
     const networkNeeds = getNetworkRequirements(task.spec, this.#draft, ports, () =>
       this.#cycle.clusterIndex.fleet.nodes(),
     );
@@ -376,7 +377,7 @@ class GroupPlacer {
     // schedulable even if every node already runs a replica.
     return {
       ...first,
-      neighbours: task.release === undefined ? neighbours : { ...neighbours, isApartFromItself: false },
+      neighbours: !isCommand(task) ? neighbours : { ...neighbours, isApartFromItself: false },
     };
   }
 
@@ -387,7 +388,7 @@ class GroupPlacer {
     if (task.nodeId !== undefined || task.jobIteration !== undefined || serviceLoad.stayingOn(node.id) === 0)
       return false;
     // In a start-first move, the replaced task is still on its node.
-    const source = task.replaces === undefined ? undefined : this.#draft.task(task.replaces)?.nodeId;
+    const source = task.replaces === undefined ? undefined : this.#draft.task(task.replaces.taskId)?.nodeId;
     for (const id of serviceLoad.nodes())
       if (id !== node.id && id !== source && fleet.get(id)?.node.status.state !== "down") return false;
     return true;
@@ -469,7 +470,7 @@ function needsDynamicPort(port: PortConfig): boolean {
  * with a waiting successor is omitted, because the node's task count already excludes that task.
  */
 function findTasksBeingReplaced(next: Task, tasks: readonly Task[]): readonly Task[] {
-  const liveTasks = tasks.filter((task) => isLive(task) && task.release === undefined);
+  const liveTasks = tasks.filter((task) => isLive(task) && !isCommand(task));
   const isNew = (task: Task): boolean => task.specVersion === next.specVersion;
   const filledSlots = new Set(liveTasks.filter(isNew).map(({ slot }) => slot));
   const awaitedTaskIds = new Set(liveTasks.filter(isSuccessor).map(({ startAfterTask }) => startAfterTask));

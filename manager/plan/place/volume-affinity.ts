@@ -8,6 +8,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { getServingService, isReplica, listActiveSpecs } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import type { Host } from "../../../scheduler/host.ts";
@@ -111,7 +112,7 @@ export class SlotVolumeLocator {
     const isRelease = specVersion === 0; // See `getReleaseOrCanaryFields`.
     const sources = getNodeVolumeSources(spec);
     return tasks.find((other) => {
-      const isSameKind = (other.release !== undefined) === isRelease && other.run === undefined && !isRunSpec(spec);
+      const isSameKind = isCommand(other) === isRelease && other.role.kind !== "run" && !isRunSpec(spec);
       if (isSameKind || !isLive(other) || !isAssigned(other)) return false;
       const node = other.nodeId === undefined ? undefined : this.#view.node(other.nodeId);
       // A replica that cannot start must not block the update that moves it elsewhere.
@@ -239,7 +240,7 @@ function formatVolumeWaitFix(view: View, task: Task, node: Node): string {
       ? `make ${hostname} eligible for the task`
       : `run "skein node update --availability active ${hostname}"`;
   const fix = isExcluded ? `change the constraints to include ${hostname}` : otherFix;
-  if (task.jobIteration !== undefined || task.release !== undefined) return fix;
+  if (task.jobIteration !== undefined || isCommand(task)) return fix;
   const target = isExcluded ? " to a node that matches them" : "";
   return `${fix}, or move the data${target} with "skein service move ${serviceName} --slot ${slot} --to NODE"`;
 }

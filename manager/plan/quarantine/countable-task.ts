@@ -1,3 +1,4 @@
+import { replicaRole } from "../../../model/task/role.ts";
 import { isAssigned, type Task } from "../../../model/task/task.ts";
 import { ServiceLoad } from "../../../scheduler/service-load.ts";
 import { createState } from "../../store/state.ts";
@@ -43,6 +44,8 @@ function createPlaceholderTask({ id, serviceId, gatewayAddress }: Task, nodeId: 
     spec: { ContainerSpec: { Image: "" }, ForceUpdate: 0, Runtime: "container" },
     desiredState: "running",
     status: { state: "running", timestamp: 0, message: "" },
+    role: replicaRole,
+    origin: "slot",
     attachments: [],
     ports: [],
     ...(typeof gatewayAddress === "string" && { gatewayAddress }),

@@ -5,7 +5,9 @@ import type { ReleaseCommand } from "../../../model/release/release-command.ts";
 import type { JobRuns } from "../../../model/service/job-run.ts";
 import type { RebalanceStatus } from "../../../model/service/rebalance.ts";
 import type { UpdateStatus } from "../../../model/service/service.ts";
-import type { DesiredState, Task, TaskRestart } from "../../../model/task/task.ts";
+import type { TaskOrigin } from "../../../model/task/origin.ts";
+import type { CanaryRole, TaskRole } from "../../../model/task/role.ts";
+import type { DesiredState, Task, TaskMove, TaskRestart } from "../../../model/task/task.ts";
 
 /**
  * An action that a reconciler requests. Reconcilers are pure functions of the cluster state and the time. They
@@ -18,10 +20,8 @@ export type Action =
   /** Sets `wasHeld`. */
   | { readonly kind: "held"; readonly task: Task }
   | { readonly kind: "updateStatus"; readonly status: UpdateStatus | undefined }
-  /**
-   * Sets whether a canary task receives traffic. If `role` is undefined, the task is promoted to an ordinary replica.
-   */
-  | { readonly kind: "canary"; readonly task: Task; readonly role: Task["canary"] }
+  /** Promotes a canary task to a replica, or changes whether it receives traffic. */
+  | { readonly kind: "role"; readonly task: Task; readonly role: TaskRole }
   | { readonly kind: "rebalance"; readonly status: RebalanceStatus }
   /** Updates the task that represents a standalone container, so that the task has the same networks as its service. */
   | { readonly kind: "connect"; readonly task: Task }
@@ -44,15 +44,13 @@ export interface StartAction {
   readonly desired: "ready" | "running" | "complete";
   readonly startAfter?: Instant;
   readonly startAfterTask?: TaskId;
-  readonly replacesLost?: true;
+  readonly origin: TaskOrigin;
   readonly recoveryEndsAt?: Instant;
-  readonly byUpdate?: true;
-  readonly replaces?: TaskId;
-  readonly evacuates?: true;
+  readonly replaces?: TaskMove;
   readonly restart?: TaskRestart;
   /** The release command that the task runs, if any. The command must succeed before the service's update proceeds. */
   readonly release?: ReleaseCommand;
-  readonly canary?: NonNullable<Task["canary"]>;
+  readonly canary?: CanaryRole;
 }
 
 /**

@@ -22,5 +22,8 @@ export function reconcileAttachment(
     return { actions: isOutdated ? [{ kind: "connect", task }] : [], wakeAt: never };
   }
   if (tasks.length > 0 || view.node(attachedTo) === undefined) return { actions: [{ kind: "end" }], wakeAt: never };
-  return { actions: [{ kind: "start", slot: 1, nodeId: attachedTo, desired: "running" }], wakeAt: never };
+  return {
+    actions: [{ kind: "start", slot: 1, nodeId: attachedTo, origin: "slot", desired: "running" }],
+    wakeAt: never,
+  };
 }

@@ -5,6 +5,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getCurrentRevision } from "../../../model/service/revision.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ClosedPorts } from "../../../model/task/closed-ports.ts";
+import { isUpdateStep } from "../../../model/task/origin.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import { isOutdated } from "./outdated.ts";
@@ -40,7 +41,7 @@ export function listUnreachableTasks(
 export function needsUpdateStatus({ task, closed }: UnreachableTask, service: ConfiguredService): boolean {
   const { updateStatus, previousSpec } = service;
   if (updateStatus !== undefined || previousSpec === undefined || closed.wasOpen === true) return false;
-  if (task.status.state !== "running") return task.byUpdate === true && closed.isOverdue === true;
+  if (task.status.state !== "running") return isUpdateStep(task) && closed.isOverdue === true;
   const previousPorts = getServiceSettings(previousSpec).routes.map(({ port }) => port);
   return closed.ports.some((port) => !previousPorts.includes(port));
 }

@@ -61,7 +61,7 @@ export function findSurplusTasks(tasks: readonly Task[], isUpToDate: (task: Task
   ];
   const hasSameSpec = (task: Task): boolean =>
     task.specVersion === survivor.specVersion || (isUpToDate(task) && isUpToDate(survivor));
-  return candidates.filter((task) => hasSameSpec(task) && task.replaces !== survivor.id);
+  return candidates.filter((task) => hasSameSpec(task) && task.replaces?.taskId !== survivor.id);
 }
 
 /**

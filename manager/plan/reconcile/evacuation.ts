@@ -10,6 +10,7 @@ import { isIsolated } from "../../../model/node/isolation.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { mountsData } from "../../../model/service/mount-kind.ts";
 import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import { isOutdated } from "./outdated.ts";
@@ -84,6 +85,6 @@ export function yieldsToReplacement(
  */
 function isMovable(task: Task, { spec, attachedTo }: ConfiguredService): boolean {
   if (getMode(spec.Mode).kind !== "replicated" || attachedTo !== undefined || keepsVolumes(spec)) return false;
-  if (!isAssigned(task) || task.release !== undefined || task.spec.RestartPolicy?.Condition === "none") return false;
+  if (!isAssigned(task) || isCommand(task) || task.spec.RestartPolicy?.Condition === "none") return false;
   return startsReplacementFirst(spec) || !mountsData(task.spec);
 }

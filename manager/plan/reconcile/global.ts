@@ -34,7 +34,9 @@ export function reconcileGlobal(
   const actions: readonly Action[] = [
     ...ineligibleSlots.flatMap((slot) => stopSlot(slot, view)),
     ...repairs.flatMap((result) => result.actions),
-    ...vacantNodes.map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "running" }) as const),
+    ...vacantNodes.map(
+      ({ id }) => ({ kind: "start", slot: 0, nodeId: id, origin: "slot", desired: "running" }) as const,
+    ),
   ];
   return mergeResults([
     // Start the waiting tasks before the update step runs, because the update may stop one of these tasks in the same

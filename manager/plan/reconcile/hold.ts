@@ -48,7 +48,7 @@ export function reconcileHold(slot: Slot, service: ConfiguredService): Reconcile
   const stoppingTask = slot.tasks.findLast(isStopping);
   const start: StartAction =
     stoppingTask === undefined
-      ? { kind: "start", slot: slot.number, desired: "running" }
-      : { kind: "start", slot: slot.number, desired: "ready", startAfterTask: stoppingTask.id };
+      ? { kind: "start", slot: slot.number, origin: "slot", desired: "running" }
+      : { kind: "start", slot: slot.number, origin: "slot", desired: "ready", startAfterTask: stoppingTask.id };
   return { actions: [markAsUpdateStep(start, newest, service)], wakeAt: never };
 }

@@ -35,7 +35,7 @@ export function reconcileReplicatedJob(
   const open = input.completions - [...knownSlotNumbers].filter((number) => number < input.completions).length;
   const startActions = findLowestUnusedSlots(0, Math.min(open, input.concurrent - activeCount), (number) =>
     knownSlotNumbers.has(number),
-  ).map((slot) => ({ kind: "start", slot, desired: "complete" }) as const);
+  ).map((slot) => ({ kind: "start", slot, origin: "slot", desired: "complete" }) as const);
   const retirementActions = retireTasks(outdated, ({ slot }) => slot < input.completions);
   const result = mergeResults([
     reconcileJobSlots(input, slots),
@@ -60,7 +60,7 @@ export function reconcileGlobalJob(input: JobInput): JobResult {
   );
   const startActions = [...eligibleNodes.values()]
     .filter((node) => acceptsNewTasks(node) && !knownSlotNumbers.has(node.id))
-    .map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "complete" }) as const);
+    .map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, origin: "slot", desired: "complete" }) as const);
   const retirementActions = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
   const actions: readonly Action[] = [
     ...retirementActions,

@@ -2,6 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
 import { getStableAt } from "../../../model/service/crash-loop.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
+import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import type { ReconcileContext } from "./loss.ts";
@@ -51,7 +52,6 @@ function replacesAllRegardless({ Parallelism, FailureAction, MaxFailureRatio = 0
 function canTestSpec({ wanted }: Slot, { service }: Input): boolean {
   return wanted.some(
     (task) =>
-      task.away === undefined &&
-      (isAssigned(task) || (task.byUpdate === true && task.specVersion === service.specVersion)),
+      task.away === undefined && (isAssigned(task) || (isUpdateStep(task) && task.specVersion === service.specVersion)),
   );
 }

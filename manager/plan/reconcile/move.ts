@@ -65,7 +65,7 @@ function ensureSuccessor(
   const { service, view } = context;
   const otherTasks = evaluations.map(({ task }) => task);
   const last = otherTasks.at(-1);
-  const successor = { replaces: departingTask.id, evacuates: true } as const;
+  const successor = { replaces: { taskId: departingTask.id, reason: "evacuation" } } as const;
   if (last !== undefined && exitedOnItsOwn(last) && !otherTasks.some(isLive) && !shouldRestart(last, slot.tasks)) {
     // The restart policy allows no more attempts, so keep the last failed successor to show its error. However, retry
     // if an update is in progress, because the update must reach every slot.
@@ -90,7 +90,14 @@ function ensureSuccessor(
   if (staleTasks.length > 0) return createMovingResult(setDesiredStates(staleTasks, "shutdown"));
   if (live.length > 0) return createMovingResult([], wakeAt);
   const count = departingTask.restart === undefined ? {} : { restart: departingTask.restart };
-  const start = { kind: "start", slot: slot.number, desired: "running", ...successor, ...count } as const;
+  const start = {
+    kind: "start",
+    slot: slot.number,
+    origin: "slot",
+    desired: "running",
+    ...successor,
+    ...count,
+  } as const;
   return createMovingResult([markAsUpdateStep(start, departingTask, service)]);
 }
 
@@ -112,7 +119,7 @@ function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], c
  * task has ended. The restart policy then applies, and its task may use that node.
  */
 function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult | undefined {
-  const successors = evaluations.filter(({ task }) => task.evacuates === true && isLive(task));
+  const successors = evaluations.filter(({ task }) => task.replaces?.reason === "evacuation" && isLive(task));
   if (successors.length === 0) return undefined;
   const stayingTasks = evaluations.filter(
     (evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation),
@@ -120,7 +127,8 @@ function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult 
   const tasksToStop = successors.filter(
     (evaluation) =>
       isBlockedByCondition(evaluation.task) ||
-      (!stayingTasks.includes(evaluation) && stayingTasks.some(({ task }) => task.id === evaluation.task.replaces)),
+      (!stayingTasks.includes(evaluation) &&
+        stayingTasks.some(({ task }) => task.id === evaluation.task.replaces?.taskId)),
   );
   const actions = setDesiredStates(
     tasksToStop.map(({ task }) => task),

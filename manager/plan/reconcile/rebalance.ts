@@ -135,7 +135,14 @@ function continueRebalance(
 }
 
 function toStartAction({ task, to }: Move): Action {
-  return { kind: "start", slot: task.slot, nodeId: to, desired: "running", replaces: task.id };
+  return {
+    kind: "start",
+    slot: task.slot,
+    nodeId: to,
+    origin: "slot",
+    desired: "running",
+    replaces: { taskId: task.id, reason: "rebalance" },
+  };
 }
 
 function finishRebalance(status: RebalanceStatus, actions: readonly Action[] = []): ReconcileResult {
@@ -143,7 +150,7 @@ function finishRebalance(status: RebalanceStatus, actions: readonly Action[] = [
 }
 
 function isCreatedByRebalance(task: Task, { startedAt }: RebalanceStatus): boolean {
-  const isMove = task.replaces !== undefined && task.evacuates !== true;
+  const isMove = task.replaces?.reason === "rebalance";
   return isMove && task.meta.createdAt >= startedAt && task.desiredState !== "remove";
 }
 
@@ -152,7 +159,7 @@ function isCreatedByRebalance(task: Task, { startedAt }: RebalanceStatus): boole
  * still live.
  */
 function isAbandonedMove(task: Task, service: ConfiguredService, { view, now }: RebalanceContext): boolean {
-  const old = task.replaces === undefined ? undefined : view.task(task.replaces);
+  const old = task.replaces === undefined ? undefined : view.task(task.replaces.taskId);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (!isLive(task) || old === undefined || !isLive(old) || node === undefined) return false;
   return !isNodeRetained(service, node, now);
@@ -168,7 +175,7 @@ function isUnplaced(task: Task): boolean {
  */
 function getBusyUntil(task: Task, delayMs: number, view: View): readonly Instant[] {
   if (!isLive(task)) return [];
-  const old = task.replaces === undefined ? undefined : view.task(task.replaces);
+  const old = task.replaces === undefined ? undefined : view.task(task.replaces.taskId);
   if (task.status.runningAt === undefined || failsReadyCheck(task))
     return old !== undefined && isLive(old) ? [never] : [];
   return [getUpSince(task) + delayMs];
@@ -180,7 +187,7 @@ function getPlacedTasks(view: View, id: ServiceId): readonly Task[] {
 
 /** Returns the tasks that are not being replaced. */
 function getStayingTasks(tasks: readonly Task[]): readonly Task[] {
-  const replacedIds = new Set<TaskId>(tasks.flatMap(({ replaces }) => replaces ?? []));
+  const replacedIds = new Set<TaskId>(tasks.flatMap(({ replaces }) => replaces?.taskId ?? []));
   return tasks.filter(({ id }) => !replacedIds.has(id));
 }
 

@@ -6,6 +6,7 @@ import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
+import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isAvailable, type Task } from "../../../model/task/task.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
 import { findLowestUnusedSlots, groupSlotsByNumber, type Slot } from "../index/slot.ts";
@@ -65,11 +66,11 @@ export function* reconcileReplicated(
     ...repairs.flatMap((result) => result.actions),
     ...vacantSlots
       .filter((slot) => findSlotHold(service, slot) === undefined)
-      .map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
+      .map((slot) => ({ kind: "start", slot, origin: "slot", desired: "running" }) as const),
   ];
   // The update continues in the next pass, when the retry of its failed task is in the cluster state.
   const isRetryingUpdate = actions.some(
-    (action) => action.kind === "start" && action.byUpdate === true && action.restart?.failedOn !== undefined,
+    (action) => action.kind === "start" && isUpdateStep(action) && action.restart?.failedOn !== undefined,
   );
   yield;
   return mergeResults([

@@ -3,6 +3,7 @@ import { getMaximum, omit } from "../../../base/collections.ts";
 import { getStartAfter } from "../../../model/compat/tasks.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isWithinHostRecovery } from "../../../model/task/host-recovery.ts";
+import { isUpdateStep, toUpdateOrigin } from "../../../model/task/origin.ts";
 import { failedOnFullDisk, isAssigned, isAttempt, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getSlotKey, type Slot } from "../index/slot.ts";
 import { isPinnedByVolumes } from "../place/volume-affinity.ts";
@@ -84,19 +85,16 @@ function retryOnOtherNode(slot: Slot, evaluation: TaskEvaluation, context: Recon
   const { service, now } = context;
   const { task, loss } = evaluation;
   if (loss !== "ended" || slot.nodeId !== undefined || getRetryTime(evaluation) > now) return undefined;
-  const isUpdateStep = task.byUpdate === true && isUpdating(service);
+  const isStep = isUpdateStep(task) && isUpdating(service);
   const liveTasks = slot.wanted.filter((other) => isLive(other) && other.away === undefined);
   const isAllowed =
     liveTasks.length === 0
       ? shouldRestart(task, slot.tasks)
-      : isUpdateStep && liveTasks.every(({ specVersion }) => specVersion !== task.specVersion);
+      : isStep && liveTasks.every(({ specVersion }) => specVersion !== task.specVersion);
   const restart = isAllowed ? getStartRetry(task, slot.tasks, context) : undefined;
   if (restart === undefined) return undefined;
-  const start: StartAction = {
-    ...buildReplacement(slot, task, loss, context),
-    restart,
-    ...(isUpdateStep && { byUpdate: true }),
-  };
+  const replacement = buildReplacement(slot, task, loss, context);
+  const start: StartAction = { ...replacement, restart, ...(isStep && { origin: toUpdateOrigin(replacement) }) };
   // The old task is still there, so this is not a restart.
   if (liveTasks.length > 0)
     return { ...omit(start, ["startAfter"]), desired: task.desiredState === "ready" ? "ready" : "running" };
@@ -122,7 +120,9 @@ function mustStop({ loss }: TaskEvaluation): boolean {
  * update then monitors the replacement for failures.
  */
 export function markAsUpdateStep(start: StartAction, previous: Task, service: ConfiguredService): StartAction {
-  return isUpdating(service) && previous.specVersion !== service.specVersion ? { ...start, byUpdate: true } : start;
+  return isUpdating(service) && previous.specVersion !== service.specVersion
+    ? { ...start, origin: toUpdateOrigin(start) }
+    : start;
 }
 
 export function isUpdating({ updateStatus }: ConfiguredService): boolean {
@@ -250,7 +250,7 @@ export function buildReplacement(
   const predecessorField = startAfterTask === undefined ? {} : { startAfterTask };
   const count = restart === undefined ? {} : { restart };
   const isLost = loss === "away" || loss === "down" || loss === "gone";
-  const fields = { ...place, ...predecessorField, ...count, ...(isLost && { replacesLost: true as const }) };
+  const fields = { ...place, ...predecessorField, ...count, origin: isLost ? "loss" : "slot" } as const;
   const { recoveryEndsAt = now } = lost;
   const recovery = recoveryEndsAt > now && { recoveryEndsAt };
   return { kind: "start", slot: slot.number, desired: "ready", startAfter, ...fields, ...recovery };

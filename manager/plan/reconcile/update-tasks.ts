@@ -1,4 +1,5 @@
 import type { Service, UpdateStatus } from "../../../model/service/service.ts";
+import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 
 /**
@@ -11,7 +12,7 @@ import { isTerminal, type Task } from "../../../model/task/task.ts";
  */
 export function isUpdateTask(task: Task, { specVersion }: Service, { state, startedAt }: UpdateStatus): boolean {
   if (task.specVersion !== specVersion) return false;
-  if (task.meta.createdAt >= startedAt) return task.byUpdate === true;
+  if (task.meta.createdAt >= startedAt) return isUpdateStep(task);
   if (state.startsWith("rollback") || (isTerminal(task) && task.status.timestamp <= startedAt)) return false;
-  return task.byUpdate === true || task.restart !== undefined;
+  return isUpdateStep(task) || task.restart !== undefined;
 }

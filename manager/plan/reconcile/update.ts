@@ -12,6 +12,7 @@ import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { describeTaskFailure } from "../../../model/service/update-failure.ts";
 import { failsReadyCheck } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
+import { isUpdateStep } from "../../../model/task/origin.ts";
 import {
   compareStates,
   exitedOnItsOwn,
@@ -201,7 +202,7 @@ function selectSteps(
 
 /** Withdraws the prepared successor of a task that has become the primary since the update selected its slot. */
 function postponePrimary(slot: Slot, input: UpdateInput): readonly Action[] | undefined {
-  const successors = slot.wanted.filter((task) => isSuccessor(task) && task.byUpdate === true);
+  const successors = slot.wanted.filter((task) => isSuccessor(task) && isUpdateStep(task));
   return successors.length > 0 && hasOtherOldTasks(slot, input) ? setDesiredStates(successors, "remove") : undefined;
 }
 
@@ -264,9 +265,9 @@ function findSupersededSuccessors(old: readonly Task[]): readonly Task[] {
  */
 function findSurplusTasks(upToDateTasks: readonly Task[], survivor: Task): readonly Task[] {
   const reachableTasks = upToDateTasks.filter((task) => task.away === undefined);
-  const successor = reachableTasks.find(({ replaces }) => reachableTasks.some(({ id }) => id === replaces));
+  const successor = reachableTasks.find(({ replaces }) => reachableTasks.some(({ id }) => id === replaces?.taskId));
   if (reachableTasks.length < upToDateTasks.length) {
-    return reachableTasks.filter((task) => task.id === successor?.replaces && canTakeOver(successor, task));
+    return reachableTasks.filter((task) => task.id === successor?.replaces?.taskId && canTakeOver(successor, task));
   }
   if (successor === undefined) return upToDateTasks.filter((task) => task !== survivor);
   return upToDateTasks.filter((task) => task !== successor && canTakeOver(successor, task));
@@ -306,7 +307,7 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
 /** Builds a task with the new spec. The task is prepared while its predecessor is still running. */
 function buildSuccessor({ number, nodeId }: Slot): StartAction {
   const place = nodeId === undefined ? {} : { nodeId };
-  return { kind: "start", slot: number, ...place, byUpdate: true, desired: "ready" };
+  return { kind: "start", slot: number, ...place, origin: "update", desired: "ready" };
 }
 
 /**
@@ -319,7 +320,7 @@ function getRetry(
   service: ConfiguredService,
 ): { readonly retryAt: Instant; readonly restart?: TaskRestart } {
   const newest = slot.tasks.at(-1);
-  if (newest === undefined || newest === keep || newest.byUpdate !== true || !exitedOnItsOwn(newest))
+  if (newest === undefined || newest === keep || !isUpdateStep(newest) || !exitedOnItsOwn(newest))
     return immediateRetry;
   // The spec has changed since the failure and may work now, so no delay applies.
   if (newest.specVersion !== service.specVersion) return immediateRetry;

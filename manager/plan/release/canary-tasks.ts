@@ -6,7 +6,9 @@ import type { Canary } from "../../../model/release/canary.ts";
 import { type HeldService, isCanaryPhase, isHeld } from "../../../model/release/hold.ts";
 import { countRequiredCanaries, failCanaries, getRollingUpdateStatus } from "../../../model/release/transitions.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
+import { replicaRole } from "../../../model/task/role.ts";
 import { exitedOnItsOwn, isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { groupSlotsByNumber } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
@@ -39,7 +41,7 @@ export function promoteOrStopCanaries(tasks: readonly Task[], service: Service):
     // Promote only running canary tasks. Otherwise a stop-first update would stop the old task in favor of a task that
     // is not serving traffic.
     const isPromoted = !isStopped && !isHeld(service) && isAvailable(task);
-    return isPromoted ? [{ kind: "canary", task, role: undefined }] : setDesiredStates([task], "shutdown");
+    return isPromoted ? [{ kind: "role", task, role: replicaRole }] : setDesiredStates([task], "shutdown");
   });
 }
 
@@ -88,12 +90,12 @@ export function advanceCanaries(
 
 /** A failed start counts against the new version only if no other node is left to try. */
 function retryOnOtherNode(task: Task, context: ReconcileContext): readonly Action[] {
-  const { slot, canary } = task;
+  const { slot, role: canary } = task;
   const restart = getStartRetry(task, [], context);
-  if (restart === undefined || canary === undefined) return [];
+  if (restart === undefined || canary.kind !== "canary") return [];
   return [
     ...setDesiredStates([task], "shutdown"),
-    { kind: "start", slot, desired: "running", byUpdate: true, canary, restart },
+    { kind: "start", slot, desired: "running", origin: "update", canary, restart },
   ];
 }
 
@@ -135,7 +137,7 @@ function fillSlots(
   { receivesTraffic }: Canary,
   context: ReconcileContext,
 ): readonly Action[] {
-  const role = receivesTraffic ? "serving" : "standby";
+  const role = { kind: "canary", receivesTraffic } as const;
   const kept = new Map<number, Task>();
   for (const { task, node, loss } of evaluateSlot(
     { number: 0, tasks: activeCanaries, wanted: activeCanaries },
@@ -148,9 +150,9 @@ function fillSlots(
   return [
     ...setDesiredStates(surplus, "shutdown"),
     ...[...kept.values()].flatMap((task): readonly Action[] =>
-      task.canary === role ? [] : [{ kind: "canary", task, role }],
+      isSame(task.role, role) ? [] : [{ kind: "role", task, role }],
     ),
-    ...vacantSlots.map((slot): Action => ({ kind: "start", slot, desired: "running", byUpdate: true, canary: role })),
+    ...vacantSlots.map((slot): Action => ({ kind: "start", slot, desired: "running", origin: "update", canary: role })),
   ];
 }
 

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { isHeld, isReplica } from "../../../model/release/hold.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isAvailable, isTerminal, type Task } from "../../../model/task/task.ts";
 import { soakSize } from "../../../raft/test/soak.ts";
 import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
@@ -122,7 +123,7 @@ function act(script: ScenarioRunner, action: string, step: number, migrated = ne
   if (action === "deploy") return script.run(`update web image=web:new${step}`);
   if (!["succeed", "fail", "crash"].includes(action)) return script.run(action);
   const isTarget = (task: Task): boolean =>
-    task.status.state === "running" && (task.release === undefined) === (action === "crash");
+    task.status.state === "running" && !isCommand(task) === (action === "crash");
   const tasks = [...script.world.state.tasks()].filter(isTarget);
   const task = tasks[step % Math.max(1, tasks.length)];
   if (task !== undefined && action === "succeed") migrated.add(getImage(task));
@@ -141,7 +142,7 @@ test("runs a new image only after its release command has succeeded, and never r
       script.world.onApplied = (changes) => {
         const tasks = changes.flatMap(({ change }) => (change.table === "task" && change.row ? [change.row] : []));
         for (const task of tasks) if (task.desiredState === "complete") started.add(task.id);
-        for (const task of tasks) if (task.release === undefined) expect([...migrated]).toContain(getImage(task));
+        for (const task of tasks) if (!isCommand(task)) expect([...migrated]).toContain(getImage(task));
         expect(started.size).toBeLessThanOrEqual(requested);
       };
       for (const [step, action] of steps.entries()) {

@@ -17,12 +17,12 @@ import { superviseRunTasks } from "./run-task.ts";
 export function reconcileHeldUpdate(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
   const { service } = context;
   if (service.removedAt !== undefined || (!isHeld(service) && tasks.every(isReplica))) return noActions;
-  const releaseTasks = tasks.filter((task) => task.release !== undefined && task.run === undefined);
-  const canaries = tasks.filter((task) => task.canary !== undefined);
+  const releaseTasks = tasks.filter((task) => task.role.kind === "release");
+  const canaries = tasks.filter((task) => task.role.kind === "canary");
   const cleanup = mergeResults([
     superviseReleaseTasks(releaseTasks, context),
     superviseRunTasks(
-      tasks.filter((task) => task.run !== undefined),
+      tasks.filter((task) => task.role.kind === "run"),
       context,
     ),
     { actions: promoteOrStopCanaries(canaries, service), wakeAt: never },

@@ -59,8 +59,12 @@ function getStopTime(task: Task, context: ReconcileContext): Instant {
   return node !== undefined && isImmediateDrain(node) ? 0 : getDeadline(task);
 }
 
-function getDeadline({ status, release }: Task): Instant {
-  return (status.runningAt ?? status.timestamp) + (release?.timeoutMs ?? 0);
+function getDeadline(task: Task): Instant {
+  return (task.status.runningAt ?? task.status.timestamp) + getTimeoutMs(task);
+}
+
+function getTimeoutMs({ role }: Task): number {
+  return role.kind === "release" ? role.timeoutMs : 0;
 }
 
 /** Performs one step of an update's release command phase. `tasks` lists all of the service's release tasks. */
@@ -99,7 +103,7 @@ function prepareTask(release: ReleaseCommand, { service, view, now }: HeldUpdate
   if (blocker !== undefined) return wait(`for ${blocker.name}`);
   const dependency = findUnreadyDependency(service, release.waitFor, view);
   if (dependency !== undefined) return wait(`for ${dependency}`, now + dependencyCheckMs);
-  return { actions: [{ kind: "start", slot, desired: "ready", release }], wakeAt: never };
+  return { actions: [{ kind: "start", slot, origin: "slot", desired: "ready", release }], wakeAt: never };
 }
 
 function startWhenPrepared(task: Task, { service, view }: HeldUpdateContext): ReconcileResult {
@@ -124,12 +128,12 @@ function awaitResult(task: Task, { service, view }: HeldUpdateContext): Reconcil
 }
 
 function describeFailure(task: Task): string {
-  const { id, status, release, stoppingSince = 0, neverStarted } = task;
+  const { id, status, stoppingSince = 0, neverStarted } = task;
   if (status.state === "orphaned") return `may have run: no result was reported for task ${id}`;
   if (exitedOnItsOwn(task))
     return `${neverStarted === true ? "could not start" : "failed"} in task ${id}: ${status.error ?? status.message}`;
   const isTimedOut = status.runningAt !== undefined && stoppingSince >= getDeadline(task);
-  if (isTimedOut) return `timed out after ${formatWaitTime(release?.timeoutMs ?? 0)} in task ${id}`;
+  if (isTimedOut) return `timed out after ${formatWaitTime(getTimeoutMs(task))} in task ${id}`;
   return `was stopped before it finished in task ${id}`;
 }
 

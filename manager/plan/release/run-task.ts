@@ -3,6 +3,7 @@ import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import { isImmediateDrain } from "../../../model/node/node.ts";
 import { admit } from "../../../model/operation/overlap.ts";
 import { runLeaseMs } from "../../../model/run/run.ts";
+import { getRun } from "../../../model/task/role.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
 import { staysDuringDrain } from "../../volume/move-checks.ts";
 import { mergeResults, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
@@ -15,7 +16,7 @@ import type { ReconcileContext } from "../reconcile/loss.ts";
 export function superviseRunTasks(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
   return mergeResults(
     tasks.map((task) => {
-      const leaseEnd = task.run?.expiresAt ?? never;
+      const leaseEnd = getRun(task)?.expiresAt ?? never;
       const expiresAt = getDeletionTime(context.view.cluster(), leaseEnd, leaseEnd - runLeaseMs);
       if (expiresAt <= context.now) return { actions: setDesiredStates([task], "remove"), wakeAt: never };
       return { actions: setDesiredStates([task], getDesiredState(task, context)), wakeAt: expiresAt };
@@ -31,6 +32,6 @@ function getDesiredState(task: Task, { service, view }: ReconcileContext): Task[
   const decision = admit(view, service, { kind: "run", slot: task.slot })?.decision;
   const isDrained = node?.spec.Availability === "drain" && !staysDuringDrain(service, task, node);
   if (decision === "reject" || node?.status.state === "down" || isDrained) return "shutdown";
-  const isPrepared = task.status.state === "ready" && task.run?.awaitsClient !== true;
+  const isPrepared = task.status.state === "ready" && getRun(task)?.awaitsClient !== true;
   return isPrepared && decision === undefined ? "complete" : "ready";
 }

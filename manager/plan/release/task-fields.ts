@@ -12,10 +12,10 @@ export function getReleaseOrCanaryFields(
   spec: TaskSpec,
   { release, canary }: StartAction,
 ): Partial<Task> {
-  if (canary !== undefined) return { canary, ports: getCanaryPorts(service) };
+  if (canary !== undefined) return { role: canary, ports: getCanaryPorts(service) };
   if (release === undefined) return {};
   return {
-    release: { timeoutMs: release.timeoutMs },
+    role: { kind: "release", timeoutMs: release.timeoutMs },
     spec: buildReleaseTaskSpec(spec, release),
     // Use a spec version that no service has, so that the scheduler does not group this task with the replicas.
     specVersion: 0,

@@ -13,6 +13,7 @@ import { describeTaskFailure, type UpdateFailure } from "../../../model/service/
 import type { StackFailure } from "../../../model/stack/api.ts";
 import { describeMissingPrimary, describeUnready, failsReadyCheck } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
+import { isUpdateStep } from "../../../model/task/origin.ts";
 import {
   compareByAge,
   exitedOnItsOwn,
@@ -68,7 +69,7 @@ export function evaluateHealth(view: View, service: ConfiguredService): Health {
   const health = evaluateReplicas(view, service);
   if (status?.state !== "updating" && status?.state !== "rollback_started") return health;
   const replacements = listCurrentReplicas(view, service).filter(
-    ({ byUpdate, restart }) => byUpdate === true && restart === undefined,
+    (task) => isUpdateStep(task) && task.restart === undefined,
   );
   const progressAt = getMaximum([0, ...replacements.map((task) => task.status.runningAt ?? 0)]);
   return { kind: "starting", message: status.message, ...(health.kind === "starting" && health), progressAt };
@@ -82,7 +83,7 @@ export function evaluateReplicas(view: View, requested: ConfiguredService): Heal
   const service = getServingService(requested);
   if (isStopped(service.spec)) {
     const isStopping = [...view.tasksOfService(service.id)].some(
-      (task) => task.run === undefined && mayBeRunning(task),
+      (task) => task.role.kind !== "run" && mayBeRunning(task),
     );
     return isStopping ? { kind: "starting", message: "its tasks are stopping" } : { kind: "running", stableAt: 0 };
   }

@@ -8,6 +8,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import { listDnsOnlyTasks, selectBackends } from "../../../model/task/backends.ts";
 import { failsReadyCheck, passesPrimaryCheck } from "../../../model/task/checks.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { AppliedChange, State } from "../../store/state.ts";
 import { getAvailability } from "../../volume/copies.ts";
@@ -139,11 +140,11 @@ export class Printer {
       ...(task.crowded === true ? ["crowded"] : []),
       ...(desiredState === "ready" && after !== undefined ? [`after=${after}`] : []),
       ...(task.replaces !== undefined && compareStates(status.state, "running") < 0
-        ? [`for=${this.#aliases.get(task.replaces) ?? "?"}`]
+        ? [`for=${this.#aliases.get(task.replaces.taskId) ?? "?"}`]
         : []),
       ...(desiredState === "ready" && (task.restart?.attempt ?? 0) > 1 ? [`attempt=${task.restart?.attempt}`] : []),
       ...(task.specVersion <= 1 ? [] : [`v${task.specVersion}`]),
-      ...(task.canary === undefined ? [] : [task.canary === "serving" ? "canary" : "standby"]),
+      ...(task.role.kind !== "canary" ? [] : [task.role.receivesTraffic ? "canary" : "standby"]),
       ...(status.error === undefined ? [] : [`(${status.error})`]),
     ].join(" ");
   }
@@ -227,7 +228,7 @@ export class Printer {
     const known = this.#aliases.get(task.id);
     if (known !== undefined) return known;
     const place = task.slot === 0 ? (task.nodeId ?? 0) : task.slot;
-    const slot = `${task.serviceName}.${task.release === undefined ? place : "release-"}`;
+    const slot = `${task.serviceName}.${!isCommand(task) ? place : "release-"}`;
     const generation = this.#generations.get(slot) ?? 0;
     this.#generations.set(slot, generation + 1);
     const alias = `${slot}${String.fromCharCode(97 + generation)}`;

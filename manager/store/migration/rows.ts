@@ -1,9 +1,13 @@
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import { clusterMigration } from "./cluster.ts";
 import type { RowMigration } from "./migration.ts";
+import { taskMigration } from "./task.ts";
 
 /** Each migration receives the result of the previous migration. */
-const migrations: readonly RowMigration[] = [clusterMigration];
+const migrations: readonly RowMigration[] = [
+  clusterMigration, // The format number
+  taskMigration, // Roles and origins
+];
 
 /** Converts a row of format 1 to today's type. Logs, snapshots and cluster backups all pass through this function. */
 export function migrateRow<Table extends TableName>(table: Table, row: Rows[Table]): Rows[Table] {

@@ -8,6 +8,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
+import { replicaRole } from "../../../model/task/role.ts";
 import type { Task } from "../../../model/task/task.ts";
 
 /** The initial cluster of a benchmark. */
@@ -135,6 +136,8 @@ function getTask(service: Service, slot: number): Task {
     specVersion: 1,
     desiredState: "running",
     status: { state: "pending", timestamp: start, message: "pending task scheduling" },
+    role: replicaRole,
+    origin: "slot",
     attachments: [],
     ports: [],
   };

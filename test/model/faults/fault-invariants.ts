@@ -4,6 +4,7 @@ import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import type { ConditionKind } from "../../../model/node/condition.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
+import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isAvailable, isDesiredAlive, isLive, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { assertInvariant } from "../invariant.ts";
@@ -57,7 +58,7 @@ export class FaultInvariants {
   /** Checks a container that exited without a leader. `Storage` checks the data of every container that starts. */
   checkLocalRestart(state: State, task: Task, isRestarted: boolean): void {
     const runsOnce =
-      task.jobIteration !== undefined || task.release !== undefined || task.spec.RestartPolicy?.Condition === "none";
+      task.jobIteration !== undefined || isCommand(task) || task.spec.RestartPolicy?.Condition === "none";
     assertInvariant(!(runsOnce && isRestarted), `${task.id} ran twice without a leader`);
     const service = state.service(task.serviceId);
     const hasData = service !== undefined && keepsVolumes(getServingService(service).spec);
@@ -75,9 +76,14 @@ export class FaultInvariants {
   }
 
   #checkTask(state: State, task: Task, before: Task | undefined): void {
-    if (before === undefined && task.evacuates === true) this.#checkEvacuation(state, task);
+    if (before === undefined && task.replaces?.reason === "evacuation") this.#checkEvacuation(state, task);
     // A hung node is the last resort of other tasks, but a move to such a node gains nothing.
-    if (task.evacuates === true && isLive(task) && isAssigned(task) && (before === undefined || !isAssigned(before)))
+    if (
+      task.replaces?.reason === "evacuation" &&
+      isLive(task) &&
+      isAssigned(task) &&
+      (before === undefined || !isAssigned(before))
+    )
       assertInvariant(!isActive(getNode(state, task), "runtime-hung"), `${task.id} was moved to a hung node`);
     const { failedOn = [] } = task.restart ?? {};
     assertInvariant(failedOn.length <= 2, `${task.id} follows ${failedOn.length} retries without a backoff`);
@@ -86,7 +92,7 @@ export class FaultInvariants {
   }
 
   #checkEvacuation(state: State, { replaces }: Task): void {
-    const old = replaces && state.task(replaces);
+    const old = replaces && state.task(replaces.taskId);
     const node = old && getNode(state, old);
     if (old === undefined || node === undefined || !hasNoOtherReasonToMove(old, node)) return;
     const kind = (["runtime-hung", "no-data-path"] as const).find((other) => isActive(node, other));

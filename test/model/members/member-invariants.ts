@@ -3,6 +3,7 @@ import type { AppliedChange, State } from "../../../manager/store/state.ts";
 import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { failsReadyCheck, passesPrimaryCheck } from "../../../model/task/checks.ts";
+import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isRunning, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { assertInvariant } from "../invariant.ts";
 import { isStoppedOnPurpose } from "../min-available-invariant.ts";
@@ -34,8 +35,8 @@ function checkStop(state: State, { id, spec }: ConfiguredService, task: Task, re
     reached?.add("a member stops, and a majority remains");
   }
   const successor = tasks.find((other) => isSuccessor(other) && other.startAfterTask === task.id);
-  const isUpdateStep = successor?.byUpdate === true && successor.meta.createdAt < task.meta.updatedAt;
-  if (!isUpdateStep || !passesPrimaryCheck(task) || tasks.some((other) => other !== task && passesPrimaryCheck(other)))
+  const isStep = successor !== undefined && isUpdateStep(successor) && successor.meta.createdAt < task.meta.updatedAt;
+  if (!isStep || !passesPrimaryCheck(task) || tasks.some((other) => other !== task && passesPrimaryCheck(other)))
     return;
   const old = ready.find((other) => other.spec.ContainerSpec.Image !== spec.TaskTemplate.ContainerSpec.Image);
   const isDrained = task.nodeId !== undefined && state.node(task.nodeId)?.spec.Availability === "drain";

@@ -2,6 +2,7 @@ import type { State } from "../../../manager/store/state.ts";
 import { isReplica } from "../../../model/release/hold.ts";
 import { classifyMount } from "../../../model/service/mount-kind.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
+import { replacesLostTask } from "../../../model/task/origin.ts";
 import { isAttempt, isAvailable, type Task } from "../../../model/task/task.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { Worker } from "../worker.ts";
@@ -23,7 +24,7 @@ export class RebootInvariants {
     if (localRestart?.blockedBy === undefined) return;
     const rival = [...workers]
       .flatMap((worker) => worker.activeTasks().flatMap((other) => state.task(other) ?? []))
-      .filter((other) => other.serviceId === serviceId && other.slot === slot && other.replacesLost === true)
+      .filter((other) => other.serviceId === serviceId && other.slot === slot && replacesLostTask(other))
       .find((other) => other.meta.createdAt > task.meta.createdAt);
     assertInvariant(rival === undefined, `${id} started again next to its replacement ${rival?.id}`);
     this.#reached.add("a lost task with a bind mount resumes");

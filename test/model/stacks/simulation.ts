@@ -132,7 +132,7 @@ class StackSimulation {
   /** Runs before the entry is applied. */
   #checkEntry(changes: readonly Change[]): void {
     for (const { table, row } of changes) {
-      if (table === "task" && row?.release !== undefined && row.desiredState === "complete") this.#checkRelease(row);
+      if (table === "task" && row?.role.kind === "release" && row.desiredState === "complete") this.#checkRelease(row);
       if (table !== "stack") continue;
       if (row === undefined) this.#successes.clear();
       const revisions = row?.revisions ?? [];

@@ -180,8 +180,8 @@ describe("a held canary update", () => {
     const { manager } = cluster.endpoint;
     const node = assertPresent(planned.rows.node(asId("w1")), "w1");
     const tasks = [...planned.rows.tasks()];
-    const entries = tasks.flatMap(({ gatewayAddress, canary }) =>
-      [200, canary === undefined ? 200 : 503].map((status) => ({
+    const entries = tasks.flatMap(({ gatewayAddress, role }) =>
+      [200, role.kind === "canary" ? 503 : 200].map((status) => ({
         routeId: `${getService("web").id}/`,
         taskAddress: gatewayAddress,
         time: manager.now(),

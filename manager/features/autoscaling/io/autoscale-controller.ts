@@ -110,8 +110,8 @@ function isAutoscaled({ spec, removedAt }: Service): boolean {
 }
 
 /** Canary tasks are excluded, because they are not replicas and may receive no traffic. */
-function isRunning({ desiredState, status, canary }: Task): boolean {
-  return desiredState === "running" && status.state === "running" && canary === undefined;
+function isRunning({ desiredState, status, role }: Task): boolean {
+  return desiredState === "running" && status.state === "running" && role.kind !== "canary";
 }
 
 /** Returns a function that reads a task's CPU time from the Docker Engine on its node. */

@@ -306,7 +306,7 @@ describe("restores", () => {
   test("recovers a service whose node was lost during a release command", () => {
     const simulation = withBackup();
     simulation.update("image=web:2", "skein.release.command=migrate");
-    expect([...simulation.settle().state.tasks()].filter(({ release }) => release !== undefined)).toHaveLength(1);
+    expect([...simulation.settle().state.tasks()].filter(({ role }) => role.kind === "release")).toHaveLength(1);
     simulation.setStatus("w1", "down");
     simulation.restore("recoverService", "w2");
     expect(listHosts(simulation.wait(minuteMs))).toEqual(["w2"]);

@@ -68,7 +68,7 @@ const getShopRoutes = () => list({ stack: ["shop"] });
 const listProblems = (now = sample.at) => findProblems(endpoint.manager.view(), now);
 
 describe("the route list", () => {
-  test.each([{ release: {}, run: {} }, { canary: "standby" }])(
+  test.each([{ role: { kind: "run" } }, { role: { kind: "canary", receivesTraffic: false } }])(
     "does not count a task without traffic: %j",
     async (role) => {
       const service = endpoint.manager.view().serviceByName("shop_web");

@@ -5,6 +5,7 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import type { ArchivedLog, ArchiveFilter } from "../../../../model/logs/archive.ts";
 import { logSearchLimits } from "../../../../model/logs/search.ts";
+import { isCommand } from "../../../../model/task/role.ts";
 import type { LogRecord, LogsRequest, ManagerBackend } from "../../../api/backend.ts";
 import type { ApiResponse, Call, ClusterRoute } from "../../../api/call.ts";
 import { parseLenientBoolean } from "../../../api/http/query.ts";
@@ -142,8 +143,7 @@ async function* annotate(
   const names = new Map<TaskId, string>(logs.map(({ taskId, name }) => [taskId, name]));
   const getName = (id: TaskId): string => {
     const task = manager.view().task(id);
-    const role = task?.run === undefined ? "release" : "run";
-    const name = task === undefined ? "" : `${task.serviceName}.${task.release === undefined ? task.slot : role}`;
+    const name = task === undefined ? "" : `${task.serviceName}.${isCommand(task) ? task.role.kind : task.slot}`;
     names.set(id, name);
     return name;
   };

@@ -92,7 +92,7 @@ class Fixture {
 
   #getAddress(of: "canary" | "old"): string | undefined {
     const tasks = [...this.world.state.tasks()].filter(isAvailable);
-    return tasks.find(({ canary }) => (canary !== undefined) === (of === "canary"))?.gatewayAddress;
+    return tasks.find(({ role }) => (role.kind === "canary") === (of === "canary"))?.gatewayAddress;
   }
 
   /** Returns the canary phase while the update is waiting for promotion, and the update state afterwards. */

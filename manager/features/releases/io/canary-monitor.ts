@@ -90,7 +90,7 @@ class CanaryMonitor implements Job {
 
   #listCanaryTasks({ id, specVersion }: Service): readonly Task[] {
     const tasks = [...this.#port.view().tasksOfService(id)];
-    return tasks.filter((task) => task.canary !== undefined && task.specVersion === specVersion);
+    return tasks.filter((task) => task.role.kind === "canary" && task.specVersion === specVersion);
   }
 
   async #countRequests(service: HeldService, canary: Canary, signal: AbortSignal): Promise<CanaryTraffic | undefined> {

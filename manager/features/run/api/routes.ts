@@ -3,7 +3,8 @@ import { asId } from "../../../../base/id.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { count, flag, keepZero, list, objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
-import { type RunRequest, runLeaseMs } from "../../../../model/run/run.ts";
+import { type RunRequest, runLeaseMs, type TaskRun } from "../../../../model/run/run.ts";
+import { getRun, isCommand } from "../../../../model/task/role.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
@@ -22,7 +23,7 @@ export const attachRoute: LocalRoute = {
 };
 
 export interface RunStatus {
-  readonly task: Pick<Task, "id" | "nodeId" | "status" | "desiredState" | "run">;
+  readonly task: Pick<Task, "id" | "nodeId" | "status" | "desiredState"> & { readonly run: TaskRun };
   readonly hasTty: boolean;
   readonly hasStdin: boolean;
   readonly nodeName: string;
@@ -55,7 +56,8 @@ export function parseRunRequest(call: Call): RunRequest {
 /** Renews the lease for the manager that serves the connection, and returns a `RunStatus`. */
 export async function advanceSession(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const task = findRunTask(manager, call);
-  const { id, serviceId, slot, nodeId, status, desiredState, run, spec } = task;
+  const { id, serviceId, slot, nodeId, status, desiredState, spec } = task;
+  const run = getRun(task);
   if (run?.user !== call.caller.name)
     throw new PermissionDeniedError(`only the user who created task ${id} may attach to it`);
   const requested = call.query.get("step");
@@ -83,8 +85,6 @@ export function findRunTask(manager: ReadBackend, { params }: Call): Task {
   const key = params["id"] ?? "";
   const view = manager.view();
   const exactMatch = view.task(asId(key));
-  const rows = (exactMatch === undefined ? [...view.tasks()] : [exactMatch]).filter(
-    ({ release }) => release !== undefined,
-  );
+  const rows = (exactMatch === undefined ? [...view.tasks()] : [exactMatch]).filter(isCommand);
   return findByIdOrName(key, { kind: "one-off task", rows, id: ({ id }) => id, name: () => undefined });
 }
