@@ -270,6 +270,8 @@ export const times = {
   stableAfterMs: 10 * 60_000,
   updateMonitorMs: 5_000,
   stopGraceMs: 10_000,
+  /** A database may have to write its memory to disk before it exits. */
+  dataStopGraceMs: 60_000,
   requestMs: 20_000,
   /** How long the result of an idempotent request is kept for retries. */
   idempotencyKeyTtlMs: 10 * 60_000,

@@ -109,6 +109,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       attachedTask: (task, targets, signal) => worker.attachedTask(task, targets, signal),
       attachmentOf: (container, signal) => worker.attachmentOf(container, signal),
       reportContainer: (container) => worker.reportContainer(container),
+      usedVolumes: () => worker.usedVolumes(),
       hostPorts: () => worker.hostPorts(),
       keepBlobCopy: (source) => worker.keepBlobCopy(source),
       switchLeader: (leader) => worker.switchLeader(leader),

@@ -357,6 +357,15 @@ describe("stopping", () => {
     ]);
   });
 
+  test("gives a container with data a minute to stop, and reports the kill", () => {
+    const mounts = [{ type: "volume", volume: "a".repeat(64), source: "/v", target: "/data", isWritable: true }];
+    const lines = timeline({ ...stopping, container: sampleContainer({ mounts }) }, (signal) => signal === "SIGKILL");
+    expect(lines[1]).toBe(`+${times.drainMs + 60_000} signal SIGKILL`);
+    const container = sampleContainer({ mounts, state: "exited", exitCode: 137 });
+    const killed = { ...stopping, container, stop: { because: "wanted", since: now, killedAt: now } } as const;
+    expect(formatStep(getNextStep(killed, now))).toContain("killed because it did not stop within 60s");
+  });
+
   test("sends only one report for a container that survives SIGKILL", () => {
     const lines = timeline(stopping, () => false);
     const killedAt = times.drainMs + times.stopGraceMs;

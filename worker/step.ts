@@ -1,9 +1,11 @@
 import { assertPresent } from "../base/assert.ts";
-import { type MonotonicTime, nanosPerMs, never } from "../base/clock.ts";
+import { type MonotonicTime, never } from "../base/clock.ts";
 import { unhealthyError } from "../base/docker/unhealthy.ts";
 import { times } from "../base/limit.ts";
 import { isAnonymousVolumeName } from "../model/cluster/volume.ts";
+import { getStopGraceMs } from "../model/service/data-priority.ts";
 import { isMember } from "../model/service/members.ts";
+import { writesFiles } from "../model/service/mount-kind.ts";
 import { isSame } from "../model/service/spec-equality.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import type { CheckResults } from "../model/task/checks.ts";
@@ -348,9 +350,10 @@ function awaitNextCheck(item: TaskItem, { checkAt = never }: RouteReadiness, now
 }
 
 function stepShutdown(context: TaskContext, now: MonotonicTime): Step {
-  return isContainerRunning(context)
-    ? stepStop(context, now, "wanted")
-    : reportStatus(context, { state: "shutdown", message: "shutdown" });
+  if (isContainerRunning(context)) return stepStop(context, now, "wanted");
+  const wasKilled = context.stop?.killedAt !== undefined && context.container?.exitCode !== 0 && hasData(context);
+  const error = `killed because it did not stop within ${getGraceMs(context) / 1_000}s: raise stop_grace_period, or set "init: true" if it ignores the stop signal`;
+  return reportStatus(context, { state: "shutdown", message: "shutdown", ...(wasKilled && { error }) });
 }
 
 function stepRemove(context: TaskContext, now: MonotonicTime): Step {
@@ -373,7 +376,7 @@ function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgres
     const { overdueSince: _, ...others } = stop;
     return { do: "signal", signal: container?.stopSignal ?? "SIGTERM", stop: { ...others, signaledAt: now } };
   }
-  const killAt = stop.killedAt === undefined ? stop.signaledAt + getStopGraceMs(context) : stop.killedAt + killRetryMs;
+  const killAt = stop.killedAt === undefined ? stop.signaledAt + getGraceMs(context) : stop.killedAt + killRetryMs;
   if (now < killAt) return { do: "wait", until: killAt };
   return { do: "signal", signal: "SIGKILL", stop: { ...stop, killedAt: now, overdueSince: stop.overdueSince ?? now } };
 }
@@ -397,7 +400,7 @@ export function getStopProgressAfterFailedSignal(
   stop: StopProgress,
   now: MonotonicTime,
 ): StopProgress {
-  const graceLeftMs = stop.signaledAt === undefined ? getStopGraceMs(context) : 0;
+  const graceLeftMs = stop.signaledAt === undefined ? getGraceMs(context) : 0;
   return { ...stop, overdueSince: stop.overdueSince ?? now + graceLeftMs };
 }
 
@@ -463,9 +466,14 @@ function getReportedState(context: TaskContext): TaskState {
   return context.report?.state ?? "assigned";
 }
 
-function getStopGraceMs(context: TaskContext): number {
-  const nanos = context.item?.spec.ContainerSpec.StopGracePeriod;
-  return nanos === undefined ? times.stopGraceMs : nanos / nanosPerMs;
+function getGraceMs(context: TaskContext): number {
+  return getStopGraceMs(context.item?.spec.ContainerSpec ?? { Image: "" }, hasData(context));
+}
+
+/** The container's mounts include the volumes that its image declares. */
+function hasData({ item, container }: TaskContext): boolean {
+  const hasAnonymousVolume = container?.mounts?.some(({ volume = "" }) => isAnonymousVolumeName(volume)) === true;
+  return hasAnonymousVolume || (item !== undefined && writesFiles(item.spec));
 }
 
 type StatusUpdate = Pick<TaskReport, "state" | "message" | "error" | "isStarted" | "isStopped" | "closedPorts">;

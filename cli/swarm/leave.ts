@@ -11,7 +11,12 @@ export const leave = command({
     ["skein swarm leave --force", "Make this manager leave the swarm, even if the swarm loses quorum"],
   ],
   next: "run 'skein node rm NAME' on a manager to remove the node from the node list",
-  flags: { force: boolFlag("Force this node to leave the swarm even if it is a manager", "f") },
+  flags: {
+    force: boolFlag(
+      "Force this node to leave the swarm even if it is a manager, or has data that a service needs",
+      "f",
+    ),
+  },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     await api.post("/swarm/leave", { query: { force: values.force === true ? "1" : undefined } });

@@ -22,6 +22,7 @@ import type { NetworkAttachmentConfig, PortConfig } from "../../model/service/sp
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import type { PortBinding } from "../../model/task/standalone.ts";
 import type { Task } from "../../model/task/task.ts";
+import type { UsedVolume } from "../../model/volume/used-volume.ts";
 
 /**
  * The interface through which the API accesses the local node, whether it is a manager or a worker. The daemon
@@ -83,6 +84,8 @@ export interface NodeBackend {
    * Does nothing for other containers. Never rejects. If there is no leader, the node reports the state later.
    */
   reportContainer(container: StandaloneContainer): Promise<void>;
+  /** Needs no leader. Throws SkeinError if the list is unknown, as on a locked manager. */
+  usedVolumes(): readonly UsedVolume[];
   /** The host-mode ports of this node's running containers, by container id. */
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
   /**

@@ -29,6 +29,7 @@ import { getPeerEncryption } from "./peer-encryption.ts";
 import { cannotStopTasks, canTakeOver, isStranded } from "./replaced-addresses.ts";
 import { getIngressPorts, getPublishOptions, hasNetwork } from "./shared-items.ts";
 import { findStackNameReaders } from "./stack-names.ts";
+import { findUsedVolumeReaders } from "./used-volumes.ts";
 
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
 export class AssignmentChanges {
@@ -76,6 +77,7 @@ export class AssignmentChanges {
   }
 
   #collect(pair: RowChange): void {
+    for (const id of findUsedVolumeReaders(this.#view, pair)) this.own.add(id);
     switch (pair.table) {
       case "cluster":
         if (pair.row?.meshPool !== pair.before?.meshPool) this.affectsAllNodes = true;

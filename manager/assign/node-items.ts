@@ -28,6 +28,7 @@ import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6 } from "./port-ipv6.ts";
 import { getPublishOptions, toBackends } from "./shared-items.ts";
 import { buildStackNames } from "./stack-names.ts";
+import { buildUsedVolumes } from "./used-volumes.ts";
 
 /** Caches the assignment for each stored object. Callers get the same assignment instance until the object changes. */
 export class ItemCache {
@@ -159,6 +160,7 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
     ...(imageLimit !== undefined && { imageLimit }),
     ...(logArchiveBytes !== undefined && { logArchiveBytes }),
     ...(previewIds.length > 0 && { previewIds }),
+    ...guard.make(node, () => buildUsedVolumes(view, id)),
     hasImageStore: true,
     ...(rootMoveMs !== undefined && { trust: { roots: getTrustedRoots(cluster), spreadMs: rootMoveMs } }),
   };

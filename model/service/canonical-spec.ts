@@ -1,5 +1,6 @@
 import { nanosPerMs } from "../../base/clock.ts";
 import { times } from "../../base/limit.ts";
+import { getStopGraceMs } from "./data-priority.ts";
 import { getMode } from "./service.ts";
 import type { ContainerSpec, RestartPolicy, ServiceSpec, TaskSpec, UpdateConfig } from "./spec.ts";
 
@@ -116,7 +117,7 @@ function normalizeRestartPolicy({ TaskTemplate, Mode }: ServiceSpec): RestartPol
 function normalizeContainerSpec(spec: ContainerSpec): object {
   const { Env = [], Mounts, Secrets, Configs, CapabilityAdd, CapabilityDrop, Groups, Ulimits } = spec;
   return {
-    StopGracePeriod: toNanos(times.stopGraceMs),
+    StopGracePeriod: toNanos(getStopGraceMs(spec)),
     Isolation: "default",
     ...spec,
     // If an environment variable is set twice, the last value wins. The sort is stable, so duplicate names keep their

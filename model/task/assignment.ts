@@ -8,6 +8,7 @@ import type { ExtraSubnets } from "../network/addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
 import type { RefreshCount } from "../volume/refresh-count.ts";
+import type { UsedVolume } from "../volume/used-volume.ts";
 import type { CheckResults } from "./checks.ts";
 import type { ClosedPorts } from "./closed-ports.ts";
 import type { LocalRestart } from "./local-restart.ts";
@@ -60,6 +61,8 @@ export interface SelfItem {
   readonly hasImageStore?: true;
   /** The short DNS names that each stack with a task on this node defines, in lower case. */
   readonly stackNames?: readonly { readonly stack: string; readonly names: readonly string[] }[];
+  /** Absent if no service names a volume of this node. */
+  readonly usedVolumes?: readonly UsedVolume[];
   readonly trust?: TrustItem;
   /** Absent if the swarm has never used encryption. */
   readonly encryption?: ClusterEncryption & Pick<PeerEncryption, "translatedTo">;

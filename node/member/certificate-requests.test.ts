@@ -119,6 +119,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
         attachmentOf: noTask,
         reportContainer: noTask,
         hostPorts: () => new Map(),
+        usedVolumes: () => [],
         keepBlobCopy: (source) => source,
         switchLeader: () => undefined,
         stop: noop,

@@ -84,6 +84,7 @@ test("does not lose a role change that arrives during a certificate request", as
         attachmentOf: noTask,
         reportContainer: noTask,
         hostPorts: () => new Map(),
+        usedVolumes: () => [],
         keepBlobCopy: (source) => source,
         switchLeader: () => undefined,
         stop: noop,

@@ -147,6 +147,11 @@ export class Member {
     return this.#worker?.keepBlobCopy(source) ?? source;
   }
 
+  /** Undefined while the worker is restarting. */
+  get worker(): Pick<WorkerHandle, "leader" | "usedVolumes"> | undefined {
+    return this.#worker;
+  }
+
   /** Undefined on workers, and while the manager is starting. */
   get manager(): Manager | undefined {
     return this.#manager;

@@ -35,7 +35,10 @@ interface WorkerContext {
 
 /** A handle to the running worker. */
 export interface WorkerHandle
-  extends Pick<Worker, "leader" | "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts" | "keepBlobCopy"> {
+  extends Pick<
+    Worker,
+    "leader" | "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts" | "usedVolumes" | "keepBlobCopy"
+  > {
   /** The manager addresses last received from a leader. */
   managers(): readonly string[];
   /** Moves the worker's session to the given leader. Called when this node's Raft instance detects a new leader. */

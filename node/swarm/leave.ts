@@ -1,5 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import type { Manager } from "../../manager/io/manager.ts";
+import type { UsedVolume } from "../../model/volume/used-volume.ts";
 
 /** Returns Docker's error for a manager that leaves without `--force`. */
 export function createManagerLeaveError(manager: Manager | undefined): SkeinError {
@@ -35,6 +36,17 @@ export function createManagerLeaveError(manager: Manager | undefined): SkeinErro
     (member) => member.id === manager.options.raftId || (member.reachable !== false && !hasFullDisk(member.id)),
   ).length;
   return unavailableError(formatLeaveWarning(intro, outro, { reachable, unreachable: voters.length - reachable }));
+}
+
+/** Throws if services would have to wait for the data on this node. */
+export function rejectLeaveWithData(volumes: readonly UsedVolume[]): void {
+  const needed = volumes.filter(({ isNeeded }) => isNeeded);
+  if (needed.length === 0) return;
+  const names = needed.slice(0, 10).map(({ name, service }) => `${name} (service ${service})`);
+  throw unavailableError(
+    `This node stores the data of ${names.join(", ")}${needed.length > names.length ? " and more" : ""}. ` +
+      "Move the data first with `skein service move`, or use `--force` to let the tasks wait until this host rejoins.",
+  );
 }
 
 /** Returns Docker's error for a locked manager that leaves without `--force`. */

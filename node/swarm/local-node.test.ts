@@ -88,6 +88,7 @@ function fakeWorker(): { readonly part: WorkerHandle; readonly calls: readonly s
     attachmentOf: noTask,
     reportContainer: noTask,
     hostPorts: () => new Map(),
+    usedVolumes: () => [],
     keepBlobCopy: (source) => source,
     stop: noted("stop"),
     leave: noted("leave"),

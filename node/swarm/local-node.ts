@@ -25,6 +25,7 @@ import { getHost } from "../../model/network/host-port.ts";
 import type { ChannelRequest } from "../../model/node/channel.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
+import type { UsedVolume } from "../../model/volume/used-volume.ts";
 import type { RaftStatus } from "../../raft/io/types.ts";
 import type { ApiRelayTarget } from "../api/relay-client.ts";
 import { startLockedWorker } from "../autolock/locked-worker.ts";
@@ -39,7 +40,7 @@ import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState
 import { getMemoryDirectory } from "../state/memory-directory.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
 import { chooseManagerAddress } from "./choose-remote.ts";
-import { createLockedLeaveError, createManagerLeaveError } from "./leave.ts";
+import { createLockedLeaveError, createManagerLeaveError, rejectLeaveWithData } from "./leave.ts";
 import { reconnect } from "./reconnect.ts";
 import { type NodeOptions, startMember, toAddressFields } from "./start-member.ts";
 
@@ -290,8 +291,10 @@ export class SwarmNode implements NodeBackend {
 
   #requireSafeToLeave(membership: Membership & { kind: "locked" | "member" }): void {
     if (membership.kind === "locked") throw createLockedLeaveError();
-    const { identity, manager } = membership.member;
+    const { identity, manager, worker } = membership.member;
     if (identity.role === "manager") throw createManagerLeaveError(manager);
+    // A node without a leader may have been removed, and its list would then stay outdated forever.
+    if (worker?.leader() !== undefined) rejectLeaveWithData(worker.usedVolumes());
   }
 
   /**
@@ -369,6 +372,15 @@ export class SwarmNode implements NodeBackend {
 
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
     return this.#membership.kind === "member" ? this.#membership.member.attachments.hostPorts() : new Map();
+  }
+
+  usedVolumes(): readonly UsedVolume[] {
+    const membership = this.#membership;
+    if (membership.kind === "outside") return [];
+    if (membership.kind === "locked") throw new SkeinError("LOCKED", {});
+    const worker = membership.kind === "member" ? membership.member.worker : undefined;
+    if (worker === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the node is starting: retry later" });
+    return worker.usedVolumes();
   }
 
   async detach(id: ServiceId): Promise<void> {

@@ -20,6 +20,7 @@ import {
 } from "../../model/task/assignment.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import { exitedOnItsOwn, isTerminal } from "../../model/task/task.ts";
+import type { UsedVolume } from "../../model/volume/used-volume.ts";
 import { changesTraffic, getActiveAssignments, isReportedDown } from "../active-assignments.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { DataPlane } from "../data-plane.ts";
@@ -136,6 +137,8 @@ export interface Worker {
   reportContainer(container: StandaloneContainer): Promise<void>;
   /** Returns the host-mode ports of running containers, by container ID. */
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
+  /** Returns the list that a leader has sent last. */
+  usedVolumes(): readonly UsedVolume[];
   /** See `ImageStore.keepCopy`. */
   keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
   /** Immediately opens a session with the given leader. */
@@ -390,6 +393,11 @@ class WorkerImpl implements Worker {
 
   leader(): string | undefined {
     return this.#session.leader;
+  }
+
+  usedVolumes(): readonly UsedVolume[] {
+    const self = this.#assignments.get("self");
+    return (self?.kind === "self" ? self.usedVolumes : undefined) ?? [];
   }
 
   managers(): readonly string[] {

@@ -1,9 +1,11 @@
+import { nanosPerMs } from "../../../base/clock.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { convertTaskSpec } from "../../../model/compat/tasks.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { getStopCause, isStopped } from "../../../model/labels/stopped.ts";
 import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
+import { getStopGraceMs } from "../../../model/service/data-priority.ts";
 import { findActiveRun } from "../../../model/service/job-run.ts";
 import { getMajority, keepsMajority } from "../../../model/service/members.ts";
 import { getMode, isJob, type Mode, type Service } from "../../../model/service/service.ts";
@@ -164,7 +166,11 @@ function withDefaults(spec: ServiceSpec): ServiceSpec {
     ...spec,
     TaskTemplate: {
       ...task,
-      ContainerSpec: { StopGracePeriod: 10 * nanosPerSecond, DNSConfig: {}, ...task.ContainerSpec },
+      ContainerSpec: {
+        StopGracePeriod: getStopGraceMs(task.ContainerSpec) * nanosPerMs,
+        DNSConfig: {},
+        ...task.ContainerSpec,
+      },
       Resources: { Limits: {}, Reservations: {}, ...task.Resources },
       RestartPolicy: {
         Condition: isJob(spec) ? "on-failure" : "any",

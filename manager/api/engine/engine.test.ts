@@ -26,15 +26,11 @@ async function startEngine(versions: {
   return createEngine(() => connect(socket));
 }
 
-const all = encodeURIComponent('{"label":["a"],"all":["true"]}');
-
 test.each([
   ["/v1.50/images/json", "/v1.50/images/json"],
   ["/v1.44/containers/json?all=1", "/v1.44/containers/json?all=1"],
   ["/v1.24/containers/json?all=1", "/v1.44/containers/json?all=1"],
   ["/v1.55/images/json", "/v1.52/images/json"],
-  [`/v1.41/volumes/prune?filters=${encodeURIComponent('{"label":["a"]}')}`, `/v1.44/volumes/prune?filters=${all}`],
-  ["/v1.42/volumes/prune", "/v1.44/volumes/prune"],
 ])("rewrites the path %s to %s for an engine that supports API 1.44 to 1.52", async (url, requested) => {
   const engine = await startEngine({ ApiVersion: "1.52", MinAPIVersion: "1.44" });
   expect(await engine.translatePath(url)).toBe(requested);

@@ -9,7 +9,6 @@ import type { Duplex } from "node:stream";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { ApiResponse, Call } from "../call.ts";
 import { maxApiMinor } from "../http/api-version.ts";
-import { translateForNewerEngine } from "./newer-engine.ts";
 import { translateForOlderEngine } from "./older-engine.ts";
 
 /** A client for the Docker Engine of this node or of another node. */
@@ -81,9 +80,7 @@ export function createEngine(connect: () => Duplex): Engine {
     const clientMinor = Number(match[1]);
     const rest = url.slice(match[0].length);
     if (clientMinor > newest) return `/v1.${newest}${translateForOlderEngine(rest, newest)}`;
-    return clientMinor < oldest
-      ? `/v1.${oldest}${translateForNewerEngine(rest, { clientMinor, engineMinor: oldest })}`
-      : url;
+    return clientMinor < oldest ? `/v1.${oldest}${rest}` : url;
   };
   return {
     connect,

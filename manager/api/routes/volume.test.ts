@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 
-/* Tests `docker volume prune` on an old engine. Without Skein, such an engine would also remove named volumes. */
+/* Tests `docker volume prune` on an old engine, whose own prune would also remove named volumes. */
 
 let endpoint: FakeEndpoint;
 const [unused, used, labelled, taken] = ["a", "b", "c", "d"].map((letter) => letter.repeat(64));
@@ -15,7 +15,12 @@ beforeEach(async () => {
   endpoint = await FakeEndpoint.start();
   endpoint.engine.replyTo = (path) => {
     const Volumes = [
-      ...[volume("precious", 9), volume(unused, 3), volume(used, 9, 1)],
+      ...[
+        volume("precious", 9),
+        volume("skein-standby-a", 9, 0, { "skein.staging": "a" }),
+        volume(unused, 3),
+        volume(used, 9, 1),
+      ],
       ...[volume(labelled, 4, 0, { keep: "1" }), volume(taken, 9)],
     ];
     if (path.endsWith("/system/df")) return { status: 200, value: { Volumes } };
@@ -42,11 +47,19 @@ test.each([
   expect(await prune("/v1.50", filters)).toMatchObject({ value: { VolumesDeleted: [left] } });
 });
 
-test("also prunes named volumes when the request sets `all` or uses an older API version", async () => {
-  await prune("/v1.50", { all: ["true"], label: ["a"] });
-  await prune("/v1.41", {});
-  expect(removals().map(decodeURIComponent)).toEqual([
-    'POST /v1.41/volumes/prune?filters={"label":["a"]}',
-    "POST /v1.41/volumes/prune?filters={}",
-  ]);
+test.each([
+  ["/v1.50", { all: ["true"] }],
+  ["/v1.41", {}],
+])("also prunes named volumes, except standby copies, with API %s and the filters %j", async (version, filters) => {
+  expect(await prune(version, filters)).toMatchObject({ value: { VolumesDeleted: ["precious", unused, labelled] } });
+});
+
+test("spares the volumes that a service names", async () => {
+  endpoint.node.usedVolumes = () => ["precious", `${unused}`].map((name) => ({ name, service: "db", isNeeded: false }));
+  expect(await prune("/v1.50", { all: ["true"] })).toMatchObject({ value: { VolumesDeleted: [labelled] } });
+});
+
+test("rejects an unknown filter, and removes nothing", async () => {
+  expect(await prune("/v1.50", { until: ["1h"] })).toMatchObject({ status: 400 });
+  expect(removals()).toEqual([]);
 });

@@ -3,6 +3,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
+import type { UsedVolume } from "../../../model/volume/used-volume.ts";
 import type {
   Attachment,
   AttachmentRequest,
@@ -114,6 +115,8 @@ export class FakeNode implements NodeBackend {
   keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
     return source;
   }
+
+  usedVolumes = (): readonly UsedVolume[] => [];
 
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
     return new Map();

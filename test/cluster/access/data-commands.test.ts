@@ -102,7 +102,9 @@ describe.runIf(hasMountNamespaces)("permissions for data commands", () => {
   test("explains the recovery to every role when the node with the data is down", async () => {
     await cli("admin", "service start -d shop_db");
     await world.untilRunningOn("shop_db", "w1");
-    await world.node("w1").request("POST", "/swarm/leave");
+    const rejection = await world.node("w1").request("POST", "/swarm/leave");
+    expect(rejection.body.message).toContain("stores the data of shop_db_data (service shop_db)");
+    await world.node("w1").request("POST", "/swarm/leave?force=1");
     await until("the down node", async () => (await world.request("GET", "/nodes/w1")).body.Status.State === "down");
     for (const name of Object.keys(callers))
       expect((await cli(name, "service explain shop_db")).stdout).toMatch(

@@ -58,7 +58,7 @@ describe.runIf(hasMountNamespaces)("standby copies that nodes report", () => {
 
   test("deletes the snapshots and keeps the copies when the hosts form new clusters", async () => {
     for (const node of ["w1", "w2"]) {
-      await run(node, "swarm leave");
+      await run(node, "swarm leave --force");
       await world.node(node).request("POST", "/swarm/init", {});
     }
     const name = await findKept("db_data");

@@ -98,13 +98,13 @@ test("finds a volume's data after its node rejoins the swarm", async () => {
   expect(await read("rejoin")).toBe("w1 precious");
 
   const first = await nodeId();
-  await docker("w1", "swarm", "leave");
+  await docker("w1", "swarm", "leave", "--force");
   await docker("w1", "swarm", "join", "--token", token, manager);
   expect(await read("rejoin")).toBe("w1 precious");
   await docker("m1", "node", "rm", first);
 
   const second = await nodeId();
-  await docker("w1", "swarm", "leave");
+  await docker("w1", "swarm", "leave", "--force");
   await waitForTaskError("rejoin", "which is down");
   expect((await dockerTry("m1", "node", "rm", second)).stderr).toContain("stores the data of volume follow_rejoin");
   expect((await skeinTry("m1", "node", "rm", "--force", second)).stderr).toContain("follow_rejoin (used by rejoin)");

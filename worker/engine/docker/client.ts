@@ -20,6 +20,7 @@ import type {
   PullRequest,
 } from "../engine.ts";
 import type { ContainerPlan } from "../plan.ts";
+import { withDataPriority } from "./data-priority.ts";
 import { identifyRun } from "./engine-run.ts";
 import { execInContainer, runHealthCheck } from "./exec.ts";
 import { getImageDirectory, type ImageStoreInfo } from "./image-directory.ts";
@@ -131,7 +132,7 @@ export class DockerEngine implements Engine {
       method: "POST",
       path: "/containers/create",
       query: { name: plan.name },
-      body: createBody(withInterfaceSysctls(rotatedPlan, minor)),
+      body: createBody(withInterfaceSysctls(await this.#withDataPriority(rotatedPlan), minor)),
       keepWaiting: waitSignal,
     } as const;
     const createResponse = (await this.#http.call(call)) as CreateResponse;
@@ -139,6 +140,11 @@ export class DockerEngine implements Engine {
     if (discardedLimit === undefined) return createResponse.Id;
     await this.remove(createResponse.Id);
     throw new EngineError("refused", discardedLimit);
+  }
+
+  async #withDataPriority(plan: ContainerPlan): Promise<ContainerPlan> {
+    const path = `/images/${plan.spec.ContainerSpec.Image}/json`;
+    return await withDataPriority(plan, () => ignoreError("absent", this.#http.call({ path })));
   }
 
   async prepareCreate(spec: ContainerPlan["spec"]): Promise<void> {

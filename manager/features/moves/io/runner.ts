@@ -1,5 +1,4 @@
 import { assertPresent } from "../../../../base/assert.ts";
-import { nanosPerMs } from "../../../../base/clock.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
 import type { NodeId, ServiceId } from "../../../../base/id.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
@@ -10,6 +9,7 @@ import { parseFingerprints, parseSourceReport, parseStrings } from "../../../../
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { fingerprintsQuery, moveProgressQuery } from "../../../../model/parse/node-queries.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
+import { getStopGraceMs } from "../../../../model/service/data-priority.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getOldCopy } from "../../../../model/volume/copy-state.ts";
 import { isDatabaseDirectory } from "../../../../model/volume/database.ts";
@@ -209,9 +209,8 @@ export class MoveRunner {
 
   async #awaitStop(): Promise<void> {
     const { ContainerSpec } = getServingService(this.#service).spec.TaskTemplate;
-    const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = ContainerSpec;
     await this.#waitUntil(() => hasSlotStopped(this.#port.view(), this.#service, this.#move), {
-      ms: StopGracePeriod / nanosPerMs + 2 * times.unkillableMs,
+      ms: getStopGraceMs(ContainerSpec) + 2 * times.unkillableMs,
       error: "the task did not stop",
     });
   }
