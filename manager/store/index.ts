@@ -130,6 +130,10 @@ export const indexes = {
     absent: (volume) => (isDeletedCopy(volume) || isChosenEmpty(volume) ? "yes" : undefined),
   },
   volumeReport: {},
+  replica: {
+    service: (replica) => replica.serviceId,
+    released: (replica) => (replica.released.length > 0 ? "yes" : undefined),
+  },
   ...featureIndexes,
   grant: { credential: (grant) => grant.credential.digest },
   audit: {},

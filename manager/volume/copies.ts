@@ -21,6 +21,13 @@ import {
   getSuccessorHost,
   isDeletedCopy,
 } from "../../model/volume/copy-state.ts";
+import {
+  type DataMount,
+  isKeptTarget,
+  keepsAnonymousVolumes,
+  listTaskMounts,
+  type MountingTask,
+} from "../../model/volume/data-mount.ts";
 import { getVolumeIds } from "../../model/volume/volume-ids.ts";
 
 /**
@@ -50,6 +57,14 @@ export function expandVolumeName(source: string, task: TemplateTask, node: Templ
 export function getTemplateNode(id: NodeId, node: Node | undefined, hostname = ""): TemplateNode {
   const { architecture = "", os = "" } = node?.description ?? {};
   return { id, hostname: node === undefined ? hostname : getHostname(node), architecture, os };
+}
+
+/** Returns the task's data mounts with the names that they have on that node. */
+export function expandMounts(task: TemplateTask & MountingTask, node: TemplateNode): readonly DataMount[] {
+  return listTaskMounts(task).flatMap((mount) => {
+    const name = expandVolumeName(mount.name, task, node);
+    return name === undefined ? [] : { ...mount, name };
+  });
 }
 
 /** The names of the local volumes that the task mounts on that node. */
@@ -161,6 +176,16 @@ export function getNextTask({ id, spec }: ConfiguredService, slot: number): Temp
     slot,
     spec: spec.TaskTemplate,
   };
+}
+
+/** Like `getNextTask`, with the anonymous volumes that the slot owns. A slot that returns gets its volumes back. */
+export function getSlotTask(view: View, service: ConfiguredService, slot: number): TemplateTask & MountingTask {
+  const { id, spec } = service;
+  const replica = keepsAnonymousVolumes(spec) ? view.replica(id, slot) : undefined;
+  const anonymousVolumes = (replica?.mounts ?? []).filter(
+    ({ kind, target }) => kind === "anonymous" && isKeptTarget(target, spec.TaskTemplate, spec.Labels),
+  );
+  return { ...getNextTask(service, slot), ...(anonymousVolumes.length > 0 && { anonymousVolumes }) };
 }
 
 /**

@@ -18,6 +18,7 @@ import type { Alert } from "./alert.ts";
 import type { AuditBatch } from "./audit.ts";
 import type { Cluster } from "./cluster.ts";
 import type { IdempotencyRecord } from "./idempotency.ts";
+import type { StoredReplica } from "./replica.ts";
 import type { Volume, VolumeReport } from "./volume.ts";
 
 /** The replicated tables, by name. Every stored object has `id` and `meta`. */
@@ -31,6 +32,7 @@ export interface Rows {
   readonly config: Config;
   readonly volume: Volume;
   readonly volumeReport: VolumeReport;
+  readonly replica: StoredReplica;
   readonly image: StoredImage;
   readonly layerUpload: LayerUpload;
   readonly backupTarget: BackupTarget;
@@ -89,6 +91,10 @@ export interface View extends StackView {
   /** Returns the copies that were replaced, or that a move or failover has reserved. */
   supersededVolumes(): Iterable<Volume>;
   volumeReport(id: NodeId): VolumeReport | undefined;
+  replica(serviceId: ServiceId, slot: number): StoredReplica | undefined;
+  replicasOf(serviceId: ServiceId): Iterable<StoredReplica>;
+  /** The replicas with anonymous volumes that will expire. */
+  releasedReplicas(): Iterable<StoredReplica>;
   /** Returns the services that mount a local volume with this source. */
   servicesMounting(source: string): Iterable<Service>;
   /** Returns the services with this role on a local volume, or any `max` of them. */

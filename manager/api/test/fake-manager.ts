@@ -5,6 +5,7 @@ import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
 import { isUnfinished } from "../../../model/backup/run.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { replicaId } from "../../../model/cluster/replica.ts";
 import type { PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
 import { ingressId } from "../../../model/http/ingress.ts";
@@ -53,6 +54,7 @@ export class FakeManager implements ManagerBackend {
     backupRun: new Map(),
     volume: new Map(),
     volumeReport: new Map(),
+    replica: new Map(),
     image: new Map(),
     layerUpload: new Map(),
     audit: new Map(),
@@ -118,6 +120,9 @@ export class FakeManager implements ManagerBackend {
       volumesNamed: (name) => [...this.tables.volume.values()].filter((row) => row.name === name),
       supersededVolumes: () => [...this.tables.volume.values()].filter((row) => row.supersededAt !== undefined),
       volumeReport: (id) => this.tables.volumeReport.get(id),
+      replica: (id, slot) => this.tables.replica.get(replicaId(id, slot)),
+      replicasOf: (id) => [...this.tables.replica.values()].filter(({ serviceId }) => serviceId === id),
+      releasedReplicas: () => [...this.tables.replica.values()].filter(({ released }) => released.length > 0),
       volumeUsers: () => [],
       tasksMounting: () => [],
       servicesMounting: () => [],

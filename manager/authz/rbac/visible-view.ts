@@ -135,6 +135,10 @@ export class VisibleView implements View {
   volumesNamed: View["volumesNamed"] = (name) => this.#volumes(this.#all.volumesNamed(name));
   supersededVolumes: View["supersededVolumes"] = () => this.#volumes(this.#all.supersededVolumes());
   volumeReport: View["volumeReport"] = (id) => this.#all.volumeReport(id);
+  replica: View["replica"] = (id, slot) => this.service(id) && this.#all.replica(id, slot);
+  replicasOf: View["replicasOf"] = (id) => (this.service(id) === undefined ? [] : this.#all.replicasOf(id));
+  releasedReplicas: View["releasedReplicas"] = () =>
+    [...this.#all.releasedReplicas()].filter(({ serviceId }) => this.service(serviceId) !== undefined);
   servicesMounting: View["servicesMounting"] = (source) =>
     [...this.#all.servicesMounting(source)].flatMap((row) => toArray(this.#service(row)));
   volumeUsers: View["volumeUsers"] = (role, source, max) =>

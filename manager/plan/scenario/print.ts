@@ -97,6 +97,7 @@ export class Printer {
         return [`node ${change.id} ${change.row.status.state} ${change.row.spec.Availability} ${change.row.spec.Role}`];
       case "volume":
       case "volumeReport":
+      case "replica":
         return []; // Print nothing here, because the scenario command `volumes` prints these records.
       case "network": {
         if (change.row === undefined) return [`network ${(before as Network).spec.Name} gone`]; // The cast is safe because the row matches the table.

@@ -1,0 +1,85 @@
+import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
+import { classifyMount } from "../service/mount-kind.ts";
+import { omitIgnoredData } from "../service/outside-data.ts";
+import type { Mount, ServiceSpec, TaskSpec } from "../service/spec.ts";
+
+/**
+ * A mount that holds a replica's data on a node. Whatever its kind, each node's copy is a `volume` row with this name.
+ * The name of a host path is the path.
+ */
+export interface DataMount {
+  readonly kind: "volume" | "host-path" | "anonymous";
+  readonly name: string;
+  /** The path in the container. */
+  readonly target: string;
+}
+
+/** The fields of a task that determine its data mounts. */
+export interface MountingTask {
+  readonly spec: TaskSpec;
+  readonly serviceLabels: ServiceSpec["Labels"];
+  readonly anonymousVolumes?: readonly DataMount[];
+}
+
+/** A volume's name cannot start with a slash. */
+export function isHostPath(name: string): boolean {
+  return name.startsWith("/");
+}
+
+/** Returns the named local volumes and the writable host paths. A name may be a template. */
+export function listSpecMounts({ ContainerSpec }: TaskSpec, Labels: ServiceSpec["Labels"] = {}): readonly DataMount[] {
+  return (ContainerSpec.Mounts ?? []).flatMap((mount) => {
+    const found = toDataMount(mount);
+    const isIgnored = found?.kind === "host-path" && omitIgnoredData([{ path: found.target }], { Labels }).length === 0;
+    return found === undefined || isIgnored ? [] : found;
+  });
+}
+
+function toDataMount(mount: Mount): DataMount | undefined {
+  const { Type, Source = "", Target = "" } = mount;
+  const target = normalizePath(Target);
+  // A task that only reads a local volume needs the volume's node too.
+  if (Type === "volume" && classifyMount({ ...mount, ReadOnly: false }) === "node-data")
+    return { kind: "volume", name: Source, target };
+  const isData = Type === "bind" && isHostPath(Source) && classifyMount(mount) === "external-data";
+  return isData ? { kind: "host-path", name: normalizePath(Source), target } : undefined;
+}
+
+/** Returns the task's data mounts of all kinds. A name may be a template. */
+export function listTaskMounts({ spec, serviceLabels, anonymousVolumes = [] }: MountingTask): readonly DataMount[] {
+  return [...listSpecMounts(spec, serviceLabels), ...anonymousVolumes];
+}
+
+export function listTaskSources(task: MountingTask): readonly string[] {
+  return [...new Set(listTaskMounts(task).map(({ name }) => name))];
+}
+
+export function hasDataMounts(task: MountingTask): boolean {
+  return listTaskMounts(task).length > 0;
+}
+
+/** Whether the service's replicas own their anonymous volumes. Any other task gets new volumes, as in Docker Swarm. */
+export function keepsAnonymousVolumes({ Mode, Labels }: Pick<ServiceSpec, "Mode" | "Labels">): boolean {
+  const isReplicated = (Mode.Global ?? Mode.GlobalJob ?? Mode.ReplicatedJob) === undefined;
+  return isReplicated && Labels[volumeAffinityLabel] !== "off";
+}
+
+/** Whether a replica keeps an anonymous volume at this path. Another mount at the same path takes its place. */
+export function isKeptTarget(target: string, { ContainerSpec }: TaskSpec, Labels: ServiceSpec["Labels"]): boolean {
+  const mount = ContainerSpec.Mounts?.find(({ Target = "" }) => normalizePath(Target) === target);
+  if (mount !== undefined && classifyMount(mount) !== "anonymous") return false;
+  return !isScratchPath(target) && omitIgnoredData([{ path: target }], { Labels }).length > 0;
+}
+
+/** Whether the name of a directory in the path shows that an application can do without the files. */
+export function isScratchPath(path: string): boolean {
+  return /\/(([^/]*[._-])?(caches?|tmp|temp)|logs?|run|node_modules)(\/|$)/i.test(path);
+}
+
+export function normalizePath(path: string): string {
+  const segments: string[] = [];
+  for (const segment of path.split("/"))
+    if (segment === "..") segments.pop();
+    else if (segment !== "" && segment !== ".") segments.push(segment);
+  return `/${segments.join("/")}`;
+}
