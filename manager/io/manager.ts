@@ -25,6 +25,7 @@ import { Leader } from "./leader/leader.ts";
 import { describeFullManagers, isQuorumBlockedByFullDisks } from "./membership/full-disks.ts";
 import { type GenerationClaim, GenerationGuard } from "./membership/generation-guard.ts";
 import { describeLogConflict, waitForLearners } from "./membership/log-conflict.ts";
+import { describeOlderVoters, hasOlderVoter, waitForUpgradedQuorum } from "./membership/older-managers.ts";
 import type { ManagerMonitor, MonitorPort } from "./monitor.ts";
 import { buildRaftOptions } from "./raft-options.ts";
 import { ApiRelayHandler } from "./rpc/api-relay.ts";
@@ -103,6 +104,8 @@ export class Manager {
   readonly #listener: ManagerListener;
   #leader: Leader | undefined;
   #leadership = new AbortController();
+  /** The term in which this manager was elected, but has had no quorum of upgraded voters yet. */
+  #mixedTerm = 0;
   #replacedBy: string | undefined;
   /** True after a restart, until this manager has compared generations, or has followed a leader that did. */
   #mayBeReplaced: boolean;
@@ -454,7 +457,10 @@ export class Manager {
       status.leaderId === 0 || status.role === "leader" ? undefined : (this.#followingSince ?? now);
     this.#leaderlessSince = status.leaderId === 0 ? (this.#leaderlessSince ?? now) : undefined;
     const mayLead = status.role === "leader" && this.#replacedBy === undefined;
-    if (mayLead && this.#leader === undefined) this.#startLeading(leaderlessMs);
+    if (mayLead && this.#leader === undefined && status.term !== this.#mixedTerm) {
+      if (hasOlderVoter(status)) this.#leadWithUpgradedQuorum(status.term, leaderlessMs);
+      else this.#startLeading(leaderlessMs);
+    }
     if (status.role !== "leader" && this.#leader !== undefined) {
       const conflict = describeLogConflict(status, this.store.state);
       if (conflict !== undefined) this.#options.log("error", conflict.text, {});
@@ -462,6 +468,20 @@ export class Manager {
     }
     this.#leader?.checkManagers();
     this.#statusChanges.notify();
+  }
+
+  #leadWithUpgradedQuorum(term: number, leaderlessMs: number): void {
+    this.#mixedTerm = term;
+    const { signal } = this.#stopController;
+    waitForUpgradedQuorum(this.raft, signal)
+      .then((hasQuorum) => {
+        const status = this.raft.status();
+        if (!hasQuorum || signal.aborted || status.role !== "leader" || status.term !== term) return;
+        this.#mixedTerm = 0;
+        if (this.#replacedBy === undefined) this.#startLeading(leaderlessMs);
+        this.#statusChanges.notify();
+      })
+      .catch((error: unknown) => signal.aborted || this.#options.onFatal(error));
   }
 
   #startLeading(leaderlessMs: number): void {
@@ -551,9 +571,9 @@ export class Manager {
 
   #createNoLeaderError(signal: AbortSignal): unknown {
     if (signal.aborted) return signal.reason;
-    const { fullDisks } = this;
-    if (fullDisks !== undefined) {
-      return new SkeinError("UNAVAILABLE", { reason: `The swarm does not have a leader: ${fullDisks}` });
+    const cause = this.fullDisks ?? describeOlderVoters(this.raft.status(), this.store.state);
+    if (cause !== undefined) {
+      return new SkeinError("UNAVAILABLE", { reason: `The swarm does not have a leader: ${cause}` });
     }
     const conflict = describeLogConflict(this.raft.status(), this.store.state);
     if (conflict !== undefined)

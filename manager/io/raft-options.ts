@@ -1,12 +1,14 @@
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
+import { stateFormat } from "../../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { PeerRemovedError } from "../../raft/io/errors.ts";
 import type { startRaft } from "../../raft/io/raft-node.ts";
 import type { PeerCall } from "../../raft/io/types.ts";
 import { getCallerIdentity, isDemotedManager } from "../authz/node-rpc.ts";
 import { commonServerName } from "../ca/identity.ts";
+import { getEntryFormat } from "../store/codec.ts";
 import type { ManagerOptions } from "./manager.ts";
 import type { Store } from "./store.ts";
 
@@ -41,6 +43,7 @@ export function buildRaftOptions(options: ManagerOptions, store: Store): Paramet
     },
     ...(bootstrap ? { bootstrap: [{ id, address, learner: false }] } : {}),
     stateMachine: store,
+    dataFormat: { version: stateFormat, getVersion: getEntryFormat },
     channelCredentials: () => trust.channel(),
     peerName: (peer) => findNodeByRaftId(store, peer) ?? commonServerName,
     authorize: (call, from) => authorize(store, call, from),

@@ -30,6 +30,11 @@ export function decodeEntry(bytes: Uint8Array): Entry {
   return { nowMs, changes: changes.map((wire) => decodeChange(wire, parts)) };
 }
 
+/** Returns the format in which an entry was written. */
+export function getEntryFormat(bytes: Uint8Array): number {
+  return v1.Entry.decode(bytes).changes[0]?.format || 1;
+}
+
 /**
  * Encodes rows into a Raft entry or a snapshot chunk. The fields that all tasks of a service share are encoded only
  * once, and are decoded into a single shared object.
@@ -49,7 +54,7 @@ export class RowEncoder {
   add(change: Change, bytesMax = Number.POSITIVE_INFINITY): boolean {
     const { table, id } = change;
     const part = change.table === "task" && change.row !== undefined ? this.#getPart(change.row) : emptyPart;
-    const row = change.row === undefined ? noRow : encoder.encode(serializeRow(change));
+    const row = change.row === undefined ? noRow : encoder.encode(rowPrefix + serializeRow(change));
     const bytes = id.length + row.length + headerBytes + (part.position === undefined ? part.text.length : 0);
     if (this.#bytes + bytes > bytesMax && !this.isEmpty) return false;
     this.#bytes += bytes;
@@ -107,6 +112,11 @@ export function serializeRow({ table, row }: Change): string {
  */
 export type SharedTaskFields = Pick<Task, "spec" | "serviceLabels">;
 
+/**
+ * Precedes the JSON of each row. Builds that have only format 1 ignore `Change.format`, but fail to parse such a row, so
+ * they stop instead of misreading it.
+ */
+const rowPrefix = "#";
 const noRow = new Uint8Array();
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -130,7 +140,8 @@ export function decodeChange(
   parts: readonly SharedTaskFields[],
 ): Change {
   if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // The cast is safe because Skein encoded these bytes.
-  const ownFields = JSON.parse(decoder.decode(row)) as object; // The cast is safe because Skein encoded these bytes.
+  const json = decoder.decode(format ? row.subarray(rowPrefix.length) : row);
+  const ownFields = JSON.parse(json) as object; // The cast is safe because Skein encoded these bytes.
   const part = shared ? assertPresent(parts[shared - 1], "the shared data that a stored object refers to") : undefined;
   // The cast is safe because Skein encoded these bytes.
   const change = { table, id, row: part === undefined ? ownFields : Object.assign(ownFields, part) } as Change;

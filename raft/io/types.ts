@@ -62,6 +62,14 @@ export type Log = (level: LogLevel, message: string, fields: Record<string, unkn
 /** The server side of a peer's call. It provides the certificate and metadata for the `authorize` callback. */
 export type PeerCall = Pick<grpc.ServerReadableStream<unknown, unknown>, "metadata" | "getPeer" | "getAuthContext">;
 
+/** The format of the entries and snapshots that a member's state machine writes. */
+export interface DataFormat {
+  /** The newest format that this member reads, and the format of its snapshots. The first format is 1. */
+  readonly version: number;
+  /** Returns the format of a proposal. */
+  getVersion(data: Uint8Array): number;
+}
+
 /** The options of `startRaft`. The defaults suit a local network. */
 export interface RaftOptions {
   /** This member's ID, from 1 to 2^48 - 1. Never reuse an ID for another member. */
@@ -93,6 +101,11 @@ export interface RaftOptions {
   readonly formerIds?: readonly number[];
   /** An empty state machine. The member restores it from disk. */
   readonly stateMachine: StateMachine;
+  /**
+   * Protects members with an older format during an upgrade. They receive the log only up to the first entry that they
+   * cannot read, and no snapshots. A member without this option has format 1.
+   */
+  readonly dataFormat?: DataFormat;
   /** Called for every connection to a peer, because certificates are renewed while the process runs. */
   readonly channelCredentials: () => grpc.ChannelCredentials;
   /** Returns the name that a peer's certificate must contain. The default is the host in the peer's address. */
@@ -199,8 +212,14 @@ export interface RaftStatus {
    * `fullDirectory` is set to a member's data directory if that member's disk is full. Such a member is reachable, but
    * does not help to commit entries. Leaders and candidates report this field for every member, and followers report it
    * only for themselves.
+   *
+   * `hasOlderFormat` is set if the member has announced an older `dataFormat` than this member's.
    */
-  readonly members: readonly (Member & { readonly reachable?: boolean; readonly fullDirectory?: string })[];
+  readonly members: readonly (Member & {
+    readonly reachable?: boolean;
+    readonly fullDirectory?: string;
+    readonly hasOlderFormat?: true;
+  })[];
   /** The last index that each member has saved, by ID. Set only on the leader. Omits members that await a snapshot. */
   readonly matchIndexes?: Readonly<Record<number, number>>;
   /** True while the disk has no space for the log. This member then cannot be leader or accept proposals. */

@@ -9,8 +9,8 @@ import type { RaftStatus } from "../../../raft/io/types.ts";
 type Members = Pick<RaftStatus, "members">;
 
 /** Whether the member can contribute to a quorum: it is reachable and its disk is not full. */
-export function isHealthy({ reachable, fullDirectory }: RaftStatus["members"][number]): boolean {
-  return reachable === true && fullDirectory === undefined;
+export function isHealthy({ reachable, fullDirectory, hasOlderFormat }: RaftStatus["members"][number]): boolean {
+  return reachable === true && fullDirectory === undefined && hasOlderFormat !== true;
 }
 
 /**

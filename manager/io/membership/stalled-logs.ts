@@ -36,7 +36,10 @@ export class StalledLogDetector {
   /** Returns undefined while the result is open, so that a new leader keeps the previous leader's result. */
   #isStalled({ members, matchIndexes, commitIndex }: RaftStatus, id: number, now: MonotonicTime): boolean | undefined {
     const index = matchIndexes?.[id] ?? commitIndex;
-    if (index >= commitIndex || !members.some((member) => member.id === id && member.fullDirectory === undefined)) {
+    const isExpectedToSave = members.some(
+      (member) => member.id === id && member.fullDirectory === undefined && member.hasOlderFormat !== true,
+    );
+    if (index >= commitIndex || !isExpectedToSave) {
       this.#lags.delete(id);
       return false;
     }

@@ -37,6 +37,7 @@ import type { LoadedStorage } from "../startup.ts";
 import { fromWire } from "../transport/codec.ts";
 import { ContactTracker } from "../transport/contact-tracker.ts";
 import { DiskFullReports } from "../transport/disk-full-reports.ts";
+import { PeerFormats } from "../transport/peer-formats.ts";
 import { Peers } from "../transport/peers.ts";
 import type { CallOptions, MembershipChange, MembershipOptions, RaftNode, RaftStatus, ReadOptions } from "../types.ts";
 import { Applier } from "./applier.ts";
@@ -64,6 +65,7 @@ export class Driver implements RaftNode {
   readonly #snapshots: Snapshots;
   readonly #members: Members;
   readonly #peers: Peers;
+  readonly #formats: PeerFormats;
   readonly #ticker: Ticker;
   readonly #applier: Applier;
   readonly #snapshotManager: SnapshotManager;
@@ -100,8 +102,9 @@ export class Driver implements RaftNode {
     this.#snapshots = new Snapshots(storage.store, storage.snapshot, this.#stopController.signal, getSnapshotKeepCount);
     this.#members = new Members(storage.snapshot?.header.addresses ?? new Map());
     this.#core = new RaftCore(buildCoreOptions(settings), storage.saved);
+    this.#formats = new PeerFormats(settings.dataFormat);
     this.#peers = new Peers({
-      self: { id: settings.id, address: settings.address },
+      self: { id: settings.id, address: settings.address, format: settings.dataFormat?.version },
       credentials: settings.channelCredentials,
       peerName: (id) => settings.peerName?.(id),
       slowness: () => this.#core.slowness,
@@ -165,7 +168,11 @@ export class Driver implements RaftNode {
       lastEntry: { term: this.#core.termAt(this.#core.lastIndex) ?? 0, index: this.#core.lastIndex },
       members: this.#members.list(this.#core.config).map((listed) => {
         const fullDirectory = this.#getFullDirectory(listed.id);
-        const member = fullDirectory === undefined ? listed : { ...listed, fullDirectory };
+        const member = {
+          ...listed,
+          ...(fullDirectory !== undefined && { fullDirectory }),
+          ...(this.#formats.isOlder(listed.id) && { hasOlderFormat: true as const }),
+        };
         if (role !== "leader") return member;
         return { ...member, reachable: member.id === id || this.#contacts.hasRecentContact(member.id) };
       }),
@@ -281,9 +288,10 @@ export class Driver implements RaftNode {
     this.#scheduler.scheduleSoon();
   }
 
-  /** Records the address that a peer advertises. */
-  hint(from: number, address: string): void {
+  /** Records the address and the data format that a peer advertises. */
+  hint(from: number, address: string, format: number): void {
     this.#peers.hint(from, address);
+    if (this.#formats.record(from, format)) this.#statusListeners.emit(this.status());
   }
 
   receiveSnapshot(from: number, incoming: IncomingTransfer): Promise<void> {
@@ -422,7 +430,14 @@ export class Driver implements RaftNode {
     this.#disk.append(save, isWriteAwaited ? (shouldSendBeforeWriting ? "after-sending" : "now") : "with-next");
   }
 
-  #send(message: Message): void {
+  #send(whole: Message): void {
+    const message = this.#formats.restrict(whole);
+    if (message === undefined) {
+      // The core sends nothing else to the member until it has the result of a snapshot.
+      if (whole.kind === "snapshot")
+        setImmediate(() => this.#applyInput(() => this.#core.reportSnapshot(whole.to, false)));
+      return;
+    }
     if (message.kind === "snapshot") this.#snapshotManager.send(message.to, message.term);
     else this.#peers.send(this.#disk.full ? { ...message, fullDirectory: this.settings.directory } : message);
   }

@@ -3,7 +3,7 @@ import { metadataKey } from "./wire.ts";
 
 /** The parameters for connecting to a peer. */
 export interface Peer {
-  readonly self: { readonly id: number; readonly address: string };
+  readonly self: { readonly id: number; readonly address: string; readonly format?: number | undefined };
   readonly id: number;
   readonly address: string;
   readonly credentials: () => grpc.ChannelCredentials;
@@ -38,12 +38,13 @@ export function waitUntilReady(
   channel.getConnectivityState(true);
 }
 
-/** Returns the call metadata: the caller's ID, the target member's ID and the caller's address. */
+/** Returns the call metadata: see `metadataKey`. */
 export function createCallMetadata(peer: Peer): grpc.Metadata {
   const metadata = new grpc.Metadata();
   metadata.set(metadataKey.from, String(peer.self.id));
   metadata.set(metadataKey.to, String(peer.id));
   metadata.set(metadataKey.address, peer.self.address);
+  metadata.set(metadataKey.format, String(peer.self.format ?? 1));
   return metadata;
 }
 

@@ -6,7 +6,7 @@ import type { Peer } from "./dial.ts";
 import { PeerLink } from "./peer-link.ts";
 
 export interface PeersOptions {
-  readonly self: { readonly id: number; readonly address: string };
+  readonly self: Peer["self"];
   readonly credentials: () => grpc.ChannelCredentials;
   readonly peerName: (id: number) => string | undefined;
   /** Returns the factor by which timeouts are extended on CPU-starved hosts. The factor is at least 1. */

@@ -14,7 +14,7 @@ export interface Receiver {
   receive(from: number, batch: raft.Batch.$Shape): void;
   /** Resolves once the snapshot is durable and the core has received it. */
   receiveSnapshot(from: number, incoming: IncomingTransfer): Promise<void>;
-  hint(from: number, address: string): void;
+  hint(from: number, address: string, format: number): void;
   isRemovedMember(id: number): Promise<boolean>;
 }
 
@@ -94,7 +94,8 @@ function authorizeCall(call: PeerCall, receiver: Receiver | undefined): Authoriz
     throw new CallRejectedError(grpc.status.PERMISSION_DENIED, getErrorMessage(error));
   }
   if (to !== id) throw new CallRejectedError(grpc.status.FAILED_PRECONDITION, memberRemovedStatusText);
-  receiver.hint(from, String(call.metadata.get(metadataKey.address)[0] ?? ""));
+  const format = Number(call.metadata.get(metadataKey.format)[0]) || 1;
+  receiver.hint(from, String(call.metadata.get(metadataKey.address)[0] ?? ""), format);
   return { receiver, from };
 }
 

@@ -28,8 +28,13 @@ export const raftService = {
   },
 } as const satisfies grpc.ServiceDefinition;
 
-/** The metadata keys of every call: the caller's ID, the target member's ID and the caller's address. */
-export const metadataKey = { from: "raft-from", to: "raft-to", address: "raft-address" } as const;
+/** The metadata keys of every call: the caller's ID, the target member's ID, and the caller's address and data format. */
+export const metadataKey = {
+  from: "raft-from",
+  to: "raft-to",
+  address: "raft-address",
+  format: "raft-format",
+} as const;
 
 /** This text in a gRPC status notifies a member that it was removed. Peers match the text, so it must not change. */
 export const memberRemovedStatusText = "raft: this member was removed from the cluster";
