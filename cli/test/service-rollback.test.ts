@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { Cluster } from "./cluster.ts";
 import { skein } from "./session.ts";
 
-/* Tests the data warnings and the prompt of `service rollback`. */
+/* Tests the data and protection that `service rollback` keeps. */
 
 let cluster: Cluster;
 beforeEach(async () => {
@@ -12,58 +12,64 @@ beforeEach(async () => {
   await run(`create -d --no-resolve-image --name db -l com.docker.stack.namespace=shop ${mount} postgres:16`);
 });
 afterEach(async () => {
-  vi.restoreAllMocks();
   await cluster.stop();
 });
 
 const run = (line: string) => skein(["service", ...line.split(/ +/)], { host: cluster.host });
 const getContainer = () => cluster.world.state.serviceByName("db")?.spec.TaskTemplate.ContainerSpec;
 
-function reply(text: string | undefined): void {
-  vi.spyOn(process, "stdin", "get").mockReturnValue(
-    Object.assign(Readable.from([text ?? ""]), { isTTY: text !== undefined }),
-  );
-}
+const update = async (flags: string) => expect(await run(`update --no-resolve-image ${flags}`)).toMatchObject({ exitCode: 0 });
+const getSpec = (name: string) => cluster.world.state.serviceByName(name)?.spec;
 
 describe.each([
-  ["--image postgres:17", /returns to the older image postgres:16/g],
-  ["--mount-add type=volume,src=new,dst=/var/lib/postgresql/data", /no longer mounts new, and starts on/g],
-  ["--mount-add type=volume,src=extra,dst=/extra --label-rm com.docker.stack.namespace", /no longer mounts extra/g],
-])("a rollback of %s", (change, warning) => {
-  test.each([
-    ["n\n", "", 1],
-    ["n\n", "--to 1", 1],
-    ["y\n", "", 0],
-    ["", "--yes --to 1", 0],
-    [undefined, "", 0],
-  ])("warns once with the terminal input %j and the flags %j, and exits with %i", async (input, flags, code) => {
+  ["--image postgres:17", "keeps its image postgres:17, because postgres:16 may be unable to read its data"],
+  ["--mount-add type=volume,src=new,dst=/var/lib/postgresql/data", "keeps its data in new"],
+  ["--mount-add type=volume,src=extra,dst=/extra", "keeps its data in extra"],
+])("a database after %s", (change, kept) => {
+  test.each(["rollback", "rollback --to 1"])("stays as it is in %s, until --yes restores it", async (command) => {
     const first = getContainer();
-    await run(`update -d --no-resolve-image ${change} db`);
+    await update(`${change} db`);
     const second = getContainer();
-    reply(input);
-    const { exitCode, stderr } = await run(`rollback -d ${flags} db`);
-    expect(stderr.match(warning), stderr).toHaveLength(1);
-    expect(stderr.includes("[y/N]")).toBe(Boolean(input));
-    expect([exitCode, getContainer()]).toEqual([code, code === 0 ? first : second]);
+    cluster.callAs({ name: "ci", role: "deploy", stacks: ["shop"] });
+    expect(await run(`${command} db`)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(kept) });
+    expect(getContainer()).toEqual(second);
+    expect(await run(`${command} --yes db`)).toMatchObject({ exitCode: 0, stderr: "" });
+    expect(getContainer()).toEqual(first);
   });
 });
 
-test("does not prompt when the rollback keeps the image and the volumes", async () => {
-  await run("update -d --env-add A=1 db");
-  reply("n\n");
+test("restores a database's environment variables", async () => {
+  await update("--env-add A=1 db");
+  expect(await run("rollback db")).toMatchObject({ exitCode: 0, stderr: "" });
+  expect(getContainer()?.Env ?? []).toEqual([]);
+});
+
+test("returns to the newer image of a database after a downgrade", async () => {
+  await update("--image postgres:17 db");
+  for (const flags of ["--yes", ""]) await run(`rollback ${flags} db`);
+  expect(getContainer()?.Image).toBe("postgres:17");
+});
+
+test("restores a database whose new image has not started", async () => {
+  cluster.pauseTasks();
+  await update("-d --image postgres:17 db");
   expect(await run("rollback -d db")).toMatchObject({ exitCode: 0, stderr: "" });
+  expect(getContainer()?.Image).toBe("postgres:16");
 });
 
-test("prompts a user who is restricted to the service's stack", async () => {
-  await run("update -d --no-resolve-image --image postgres:17 db");
-  cluster.callAs({ name: "ci", role: "deploy", stacks: ["shop"] });
-  reply("n\n");
-  expect((await run("rollback -d db")).stderr).toMatch(/older image.*Canceled/s);
-});
-
-test("reviews the chosen revision instead of the previous spec", async () => {
-  await run("update -d --no-resolve-image --image postgres:17 db");
-  await run("update -d --env-add A=1 db");
-  reply("n\n");
-  expect((await run("rollback -d --to 1 db")).stderr).toMatch(/older image.*Canceled/s);
+test("returns an application's code, and keeps its volume, secret, allow list, port address and standby copies", async () => {
+  for (const Name of ["leaked", "fresh"])
+    cluster.world.mustRun({ kind: "createSecret", spec: { Name, Labels: {}, Data: btoa(Name) } });
+  const route = "-l skein.http.host=a.test -l skein.http.port=80 -p 8080:80";
+  await run(`create -d --no-resolve-image --name web ${route} --mount src=old-files,dst=/files --secret src=leaked,target=key web:1`);
+  const Labels = { "skein.http.allow": "10.0.0.0/8", "skein.publish-on": "127.0.0.1", "skein.standby": "1h" };
+  const labels = Object.entries(Labels).map((entry) => `--label-add ${entry.join("=")}`).join(" ");
+  await update(`-d --image web:2 ${labels} --mount-add src=files,dst=/files --secret-rm leaked --secret-add src=fresh,target=key web`);
+  cluster.play("wait 10000");
+  const { stderr } = await run("rollback -d web");
+  expect(stderr.match(/^service web keeps/gm), stderr).toHaveLength(5);
+  expect(getSpec("web")).toMatchObject({
+    Labels,
+    TaskTemplate: { ContainerSpec: { Image: "web:1", Mounts: [{ Source: "files" }], Secrets: [{ SecretName: "fresh" }] } },
+  });
 });

@@ -4,8 +4,7 @@ import { omit } from "../../base/collections.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
-import { describeKeptAccess, keepAccessRestrictions, listExposedRoutes } from "../../model/http/kept-access.ts";
-import { omitClaims } from "../../model/http/omit-claims.ts";
+import { isAccessLabel } from "../../model/http/kept-access.ts";
 import { parseRoutes } from "../../model/http/route.ts";
 import { withOlderRoutePorts } from "../../model/http/route-ports.ts";
 import { keepCurrentReplicas } from "../../model/labels/features/autoscaling.ts";
@@ -20,7 +19,8 @@ import { replicaRole } from "../../model/task/role.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { resolveSpec } from "../store/references.ts";
-import { findBlockingConflict, listHostSharers, listMovedClaims } from "../store/routes.ts";
+import { findBlockingConflict } from "../store/routes.ts";
+import { resolveServiceRollback } from "../store/service-rollback.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { TasksBySlot } from "./index/tasks-by-slot.ts";
 import { withAttachments } from "./place/allocate.ts";
@@ -224,24 +224,19 @@ function rollBack(
 ): void {
   const { previousSpec, previousSpecVersion = service.specVersion } = service;
   if (previousSpec === undefined) return;
-  // The other service keeps such a route. A conflict would otherwise block the rollback, and leave this service down.
-  const movedClaims = listMovedClaims(draft, previousSpec, service);
-  const { labels, keptLabels } = keepAccessRestrictions(
-    omitClaims(previousSpec.Labels, movedClaims),
-    service.spec.Labels,
-    listHostSharers(draft, service),
-  );
-  const notices = [
-    ...(keptLabels.length === 0 ? [] : [describeKeptAccess(keptLabels)]),
-    ...movedClaims.map(({ host, path }) => `${host}${path} stays with the service that took it over`),
-  ];
-  const target = keepCurrentReplicas(
-    keepRunning(notices.length === 0 ? previousSpec : { ...previousSpec, Labels: labels }, service.spec),
-    service,
-  );
   const failedService = { ...service, updateStatus: paused };
+  const previous = { spec: previousSpec, specVersion: previousSpecVersion };
+  const { spec, specVersion, kept, notices } = resolveServiceRollback(draft, failedService, previous, now);
+  const target = keepCurrentReplicas(keepRunning(spec, service.spec), service);
+  const keptLabels = kept.some(({ kind }) => kind === "access")
+    ? Object.keys(spec.Labels)
+        .filter((label) => isAccessLabel(label) && spec.Labels[label] !== previousSpec.Labels[label])
+        .sort()
+    : [];
   const { number: revision, failure = { cause: message } } = getCurrentRevision(failedService);
-  const obstacle = findRollbackObstacle(draft, target, service);
+  // Some replicas have converted their data, so only a user can choose between the versions.
+  const keepsFailedTasks = specVersion === service.specVersion && specVersion !== previousSpecVersion;
+  const obstacle = keepsFailedTasks ? notices[0] : findRollbackObstacle(draft, target, service);
   if (obstacle !== undefined) {
     const suffix = `; failed to roll back: ${obstacle}`;
     const cause = failure.cause + suffix;
@@ -251,7 +246,7 @@ function rollBack(
   }
   const rolledBack: ConfiguredService = {
     ...omit(withRollbackAuth(service, target), ["previousSpec", "previousSpecVersion"]),
-    ...getRevisionsAfterRollback(failedService, { spec: target, specVersion: previousSpecVersion }, { now }),
+    ...getRevisionsAfterRollback(failedService, { spec: target, specVersion }, { now }),
     ...getStartedAt(service.spec, target, now),
     automaticRollback: {
       ...failure,
@@ -259,7 +254,7 @@ function rollBack(
       revision,
       image: service.spec.TaskTemplate.ContainerSpec.Image,
       ...(paused.hold && { stage: isCanaryPhase(paused.hold) ? "canary" : "release" }),
-      restoredSpecVersion: previousSpecVersion,
+      restoredSpecVersion: specVersion,
       ...(keptLabels.length > 0 && { keptLabels }),
     },
     updateStatus: {
@@ -277,9 +272,6 @@ function rollBack(
  * service may have taken the ports or hosts of that spec. A user may also have removed a secret, config or network.
  */
 function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: ConfiguredService): string | undefined {
-  const [exposed] = listExposedRoutes(spec.Labels, service.spec.Labels, listHostSharers(draft, service));
-  if (exposed !== undefined)
-    return `another service would serve ${exposed.hosts[0]}${exposed.source.route.path} without its access restrictions: deploy a working version with this route`;
   try {
     // A route that `keepAccessRestrictions` has added can exceed the number of routes that a service may have.
     if (spec.Labels !== service.previousSpec?.Labels) parseRoutes(spec.Labels);

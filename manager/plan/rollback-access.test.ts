@@ -87,11 +87,11 @@ test("keeps a protected path that another service's public route would get after
   ]);
 });
 
-test("pauses the update if the previous version has no route port with which to keep a protected path", () => {
+test("keeps the routes if the previous version has no route port with which to keep a protected path", () => {
   const { getService } = failUpdate("", adminRoute, "");
   expect(getService().updateStatus).toMatchObject({
-    state: "paused",
-    message: expect.stringContaining("failed to roll back: another service would serve sso.test/admin without"),
+    state: "rollback_completed",
+    message: expect.stringContaining("keeps its routes, because they protect sso.test/admin"),
   });
 });
 

@@ -87,7 +87,7 @@ export type CoreCommand =
   | { readonly kind: "removeService"; readonly id: ServiceId }
   /** Sets or clears the label `skein.stopped`. */
   | { readonly kind: "stopService"; readonly id: ServiceId; readonly stopped: boolean; readonly withStack?: true }
-  | { readonly kind: "rollBackService"; readonly id: ServiceId; readonly revision: number }
+  | { readonly kind: "rollBackService"; readonly id: ServiceId; readonly revision?: number; readonly isExact?: boolean }
   | { readonly kind: "dismissRollback"; readonly id: ServiceId }
   | { readonly kind: "rebalanceService"; readonly id: ServiceId }
   | { readonly kind: "restartService"; readonly id: ServiceId }

@@ -71,10 +71,12 @@ export function keepAccessRestrictions(previous: Labels, failed: Labels, others:
     labels[getRouteLabel(name, "maintenance")] = "true";
     restrict(labels, name, source);
   }
-  const keptLabels = Object.keys(labels).filter(
-    (label) => labels[label] !== previous[label] && accessKeys.some((key) => label.endsWith(`.${key}`)),
-  );
+  const keptLabels = Object.keys(labels).filter((label) => labels[label] !== previous[label] && isAccessLabel(label));
   return { labels, keptLabels: keptLabels.sort() };
+}
+
+export function isAccessLabel(label: string): boolean {
+  return accessKeys.some((key) => label.endsWith(`.${key}`));
 }
 
 /** Returns the protected routes of `failed` whose requests a wildcard or shorter prefix would get with fewer restrictions. */

@@ -106,15 +106,17 @@ export function isExcludedFromTraffic(task: Task): boolean {
 /**
  * Returns the service with the spec that its replicas are actually running. While an update is at its release command
  * or canary stage, the result has the previous task template, networks, ports and backup labels, but the current
- * replica count and other labels. Otherwise `service` is returned unchanged.
+ * replica count and other labels. A lower count applies only after the release command. Otherwise `service` is returned unchanged.
  */
 export function getServingService(row: Service): ConfiguredService {
   const service = getRequestedService(row);
   const { spec, previousSpec, previousSpecVersion } = service;
   if (!isHeld(service) || previousSpec === undefined || previousSpecVersion === undefined) return service;
+  const isLower = (spec.Mode.Replicated?.Replicas ?? 0) < (previousSpec.Mode.Replicated?.Replicas ?? 0);
+  const { Mode } = isLower && !isCanaryPhase(service.updateStatus.hold) ? previousSpec : spec;
   const servingService = servingServiceCache.get(service) ?? {
     ...service,
-    spec: withBackupLabelsFrom(previousSpec, withTaskFieldsFrom(previousSpec, spec)),
+    spec: withBackupLabelsFrom(previousSpec, withTaskFieldsFrom(previousSpec, { ...spec, Mode })),
     specVersion: previousSpecVersion,
   };
   servingServiceCache.set(service, servingService);

@@ -26,8 +26,10 @@ export function groupVersions<Row extends { readonly spec: NamedLabels }>(
   rows: readonly Row[],
 ): ReadonlyMap<string, readonly Row[]> {
   const sorted = rows.toSorted((left, right) => getVersionNumber(left.spec) - getVersionNumber(right.spec));
-  return Map.groupBy(sorted, ({ spec }) => {
-    const first = spec.Labels[versionLabel];
-    return first !== undefined && spec.Name.startsWith(`${first}.`) ? first : spec.Name;
-  });
+  return Map.groupBy(sorted, ({ spec }) => getFirstVersionName(spec));
+}
+
+export function getFirstVersionName({ Name, Labels }: NamedLabels): string {
+  const first = Labels[versionLabel];
+  return first !== undefined && Name.startsWith(`${first}.`) ? first : Name;
 }

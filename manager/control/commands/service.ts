@@ -87,12 +87,24 @@ export const serviceCommands = {
         method: "POST",
         path: "/skein/v1/services/:id/rollback",
         role: "deploy",
-        parse: (call, rows) => ({ revision: parseRevision(call), ...parseServiceId(call, rows) }),
+        parse: (call, rows) => {
+          const isExact = parseStrictBoolean(call.query, "exact");
+          const hasTarget = call.query.has("to") || !isExact;
+          return {
+            ...(hasTarget && { revision: parseRevision(call) }),
+            ...(isExact && { isExact }),
+            ...parseServiceId(call, rows),
+          };
+        },
         respond: respondWithWarnings,
       },
     ],
     access: requireOwnService,
-    audit: { table: "service", action: "service rollback", getDetails: ({ revision }) => [`to revision ${revision}`] },
+    audit: {
+      table: "service",
+      action: "service rollback",
+      getDetails: ({ revision }) => (revision === undefined ? [] : [`to revision ${revision}`]),
+    },
     apply: rollBackTo,
   },
   dismissRollback: {

@@ -2,7 +2,6 @@ import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getAutomaticRollback } from "../../../model/compat/services.ts";
-import { keepCurrentReplicas } from "../../../model/labels/features/autoscaling.ts";
 import { isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import {
@@ -18,16 +17,17 @@ import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { finalizeManualRollback } from "./held-update.ts";
 import { getRolledBackJobFields } from "./job.ts";
-import { checkWithFeatures, getRollbackStatus, validateAndResolveSpec } from "./service.ts";
+import { checkRollback, getRollbackStatus, rollBack } from "./service.ts";
 
-/** Rolls the service back or forward to the revision with the given number. Does not start or stop the service. */
+/** Rolls the service back or forward to the revision with the given number, or to its previous spec. Does not start or stop the service. */
 export function rollBackTo(
   draft: Draft,
-  { id, revision, by }: Command & { kind: "rollBackService" },
+  { id, revision, by, isExact = false }: Command & { kind: "rollBackService" },
   context: Context,
 ): CommandResult {
   const { now } = context;
   const service = getRequestedService(requireRow(draft, "service", id));
+  if (revision === undefined) return rollBack(draft, service, context, { by, isExact });
   const { number, spec } = getCurrentRevision(service);
   if (number === revision) throw precondition(`service ${spec.Name} is already at revision ${revision}`);
   const target = service.revisions?.find((candidate) => candidate.number === revision);
@@ -38,11 +38,9 @@ export function rollBackTo(
       `revision ${revision} of service ${spec.Name} never passed its release command or canary: choose another revision, or deploy that version again`,
     );
   }
-  // Validate the revision's spec again, because its networks, secrets and configs may have been removed in the
-  // meantime.
-  const requested = withStoppedLabel(keepCurrentReplicas(target.spec, service), isStopped(spec));
-  const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
-  const warnings = checkWithFeatures(draft, to.spec, { service, context, isRollback: true });
+  const version = { spec: withStoppedLabel(target.spec, isStopped(spec)), specVersion: target.specVersion };
+  const { to, warnings, keepsAll } = checkRollback(draft, service, version, { context, isExact });
+  if (keepsAll) return { warnings };
   const message = `manually requested rollback to revision ${revision}`;
   draft.put("service", getRestoredService(service, to, { now, by, message }));
   return { warnings };

@@ -1,5 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
-import { getMaximum, omit } from "../../../base/collections.ts";
+import { omit } from "../../../base/collections.ts";
 import { notImplemented, precondition, SkeinError } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
@@ -41,6 +41,7 @@ import { isRevisionStep, type ServiceCheck } from "../../features/feature.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks, nameKey } from "../../store/index.ts";
 import { resolveSpec } from "../../store/references.ts";
+import { getNextSpecVersion, resolveServiceRollback, type Version } from "../../store/service-rollback.ts";
 import { rejectSecondDatabaseServer } from "../../volume/writers.ts";
 import { done, isVersionCurrent, requireCurrentVersion, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -99,7 +100,7 @@ export function updateService(
   const service = withSlotOrder(draft, getRequestedService(requireRow(draft, "service", command.id)));
   const composeSpec = command.rollback ? undefined : asComposeSpec(draft, service, command.spec);
   if (composeSpec === undefined) requireCurrentVersion(draft, "service", service, command.version);
-  if (command.rollback) return rollBack(draft, service, context, command.by);
+  if (command.rollback) return rollBack(draft, service, context, command);
   if (composeSpec !== undefined && !isVersionCurrent(draft, "service", service, command.version))
     return overwriteConcurrentChange(draft, service, { ...command, spec: composeSpec }, context);
   const shouldRerunJob = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
@@ -212,20 +213,30 @@ export function removeService(
   return done;
 }
 
-function rollBack(draft: Draft, service: ConfiguredService, context: Context, by: RevisionOrigin["by"]): CommandResult {
-  const { now } = context;
+interface RollbackOptions extends Pick<RevisionOrigin, "by"> {
+  /** Set if the rollback also restores the data and protection of its target. */
+  readonly isExact?: boolean;
+}
+
+export function rollBack(
+  draft: Draft,
+  service: ConfiguredService,
+  context: Context,
+  options: RollbackOptions,
+): CommandResult {
+  const [{ now }, { by }] = [context, options];
   const previous = getRollbackTarget(service);
   // Never roll back to a temporary spec from `skein takeover`. Such a spec would stop the service or pin it to some of
   // its nodes.
   if (previous === undefined || previous.spec.Labels?.[switchLabel] !== undefined)
     throw precondition(`service ${service.id} does not have a previous spec`);
-  // Validate the previous spec again, because its networks, secrets and configs may have been removed in the meantime.
-  const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
-  const warnings = checkWithFeatures(draft, previousSpec, { service, context, isRollback: true });
+  const { to, warnings, keepsAll } = checkRollback(draft, service, previous, { context, ...options });
+  if (keepsAll) return { warnings };
+  const previousSpec = to.spec;
   const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
   const rolledBack: ConfiguredService = {
     ...rest,
-    ...getRevisionsAfterRollback(service, { spec: previousSpec, specVersion: previous.specVersion }, { now, by }),
+    ...getRevisionsAfterRollback(service, to, { now, by }),
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
     ...getStartedAt(service.spec, previousSpec, now),
@@ -234,6 +245,24 @@ function rollBack(draft: Draft, service: ConfiguredService, context: Context, by
   };
   draft.put("service", withOlderRoutePorts(draft, service, finalizeManualRollback(service, rolledBack)));
   return { warnings: [...warnings, ...getWaitWarnings(draft, service)] };
+}
+
+/** Returns the version that a rollback to `target` writes. The warnings name the settings that the rollback keeps. */
+export function checkRollback(
+  draft: Draft,
+  service: ConfiguredService,
+  target: Version,
+  { context, isExact }: RollbackOptions & { readonly context: Context },
+): { readonly to: Version; readonly warnings: readonly string[]; readonly keepsAll: boolean } {
+  const { spec, specVersion, notices } =
+    isExact === true ? { ...target, notices: [] } : resolveServiceRollback(draft, service, target, context.now);
+  // The spec's networks, secrets and configs may have been removed in the meantime.
+  const to = { spec: validateAndResolveSpec(draft, keepCurrentReplicas(spec, service), service), specVersion };
+  const warnings = [...checkWithFeatures(draft, to.spec, { service, context, isRollback: true }), ...notices];
+  // The previous spec must stay the target, so that the user can still restore it.
+  const keepsAll = notices.length > 0 && !isHeld(service) && compareSpecsSafely(isSameSpec, service.spec, to.spec);
+  const hint = "nothing else differs, so nothing was rolled back. To restore these settings too, use skein service rollback --yes";
+  return { to, warnings: keepsAll ? [...warnings, hint] : warnings, keepsAll };
 }
 
 /** The docker CLI shows no reason while an update makes no progress, so the response names the reason. */
@@ -312,17 +341,6 @@ function applyNoOpUpdate(
   const previous = shouldKeepPreviousAuth ? { previousRegistryAuth: service.registryAuth } : {};
   if (isPaused || isNewAuth) draft.put("service", isNewAuth ? { ...kept, registryAuth, ...previous } : kept);
   return done;
-}
-
-/**
- * Returns a spec version that no revision or remaining task uses. If the version were reused, an old task with that
- * version would be considered up to date.
- */
-export function getNextSpecVersion(draft: Draft, service: ConfiguredService): number {
-  const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map(
-    (revision) => revision.specVersion,
-  );
-  return getMaximum([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;
 }
 
 function selectRegistryAuth(service: ConfiguredService, from: "spec" | "previous-spec"): string | undefined {

@@ -590,3 +590,16 @@ test("deploys a stack that exceeds a request and a Raft entry", async () => {
   expect(world.largestEntry).toBeLessThan(limits.proposalBytesMax);
   await expect(admin.deploy({}, { Parts: [ID] })).rejects.toThrow("send the parts again");
 }, 60_000);
+
+test.each([
+  ["false", 4],
+  ["migrate", 1],
+])("keeps a higher replica count during the release command %s, and then runs %i replicas", async (command, count) => {
+  await cluster.deploy({ web: "replicas=4" });
+  await cluster.admin.deploy({ web: `image=web:2 onfail=pause skein.release.command=${command}` });
+  const countReplicas = () => cluster.runningTasks.filter(isReplica).length;
+  await cluster.wait(1);
+  expect(countReplicas()).toBe(4);
+  await cluster.wait(60);
+  expect(countReplicas()).toBe(count);
+});

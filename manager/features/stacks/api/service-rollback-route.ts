@@ -7,9 +7,9 @@ import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { getIdParameter, parseRevision } from "../../../api/command-route.ts";
 import { findService } from "../../../api/rows.ts";
 import { BaseView } from "../../../store/reads.ts";
-import { listServiceRollbackWarnings } from "../warnings/service-rollback.ts";
+import { resolveServiceRollback } from "../../../store/service-rollback.ts";
 
-/** Returns the data warnings of a service rollback. A missing target has none: the rollback itself reports that error. */
+/** Names the settings that a service rollback would keep. The rollback itself reports a missing target. */
 export function previewServiceRollback(manager: ManagerBackend, call: Call): ApiResponse {
   const revision = call.query.has("to") ? parseRevision(call) : undefined;
   const { id } = findService(manager.view(), getIdParameter(call));
@@ -20,8 +20,8 @@ export function previewServiceRollback(manager: ManagerBackend, call: Call): Api
     revision === undefined
       ? getRollbackTarget(service)
       : service.revisions?.find(({ number, wasHeld }) => number === revision && wasHeld !== true);
-  const { warnings = [], confirmations = [] } = target ? listServiceRollbackWarnings(view, service, target.spec) : {};
-  return json(200, { Warnings: warnings, Confirmations: confirmations } satisfies ServiceRollbackPreview);
+  const Warnings = target ? resolveServiceRollback(view, service, target, manager.now()).notices : [];
+  return json(200, { Warnings, Confirmations: [] } satisfies ServiceRollbackPreview);
 }
 
 /** The rollback compares the specs before they are redacted, so its preview must do the same. */

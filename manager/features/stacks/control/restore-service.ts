@@ -3,8 +3,8 @@ import { compareSpecsSafely } from "../../../../model/compat/services.ts";
 import { withOlderRoutePorts } from "../../../../model/http/route-ports.ts";
 import { keepCurrentReplicas } from "../../../../model/labels/features/autoscaling.ts";
 import { getStartedAt, getStopCause, isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
-import { getRequestedService, isHeld, withTaskFieldsFrom } from "../../../../model/release/hold.ts";
-import { isSameSpec, producesSameTasks } from "../../../../model/service/canonical-spec.ts";
+import { getRequestedService, isHeld } from "../../../../model/release/hold.ts";
+import { isSameSpec } from "../../../../model/service/canonical-spec.ts";
 import { bindAuthToRegistry, isSameRegistry } from "../../../../model/service/registry-auth.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
@@ -13,7 +13,6 @@ import type { Context } from "../../../control/context.ts";
 import { getRestoredService } from "../../../control/service/revision.ts";
 import {
   checkWithFeatures,
-  getNextSpecVersion,
   getRollbackStatus,
   rejectNameOrModeChange,
   validateAndResolveSpec,
@@ -22,6 +21,7 @@ import { withSlotOrder } from "../../../control/service/slot-order.ts";
 import { recordComposeOrigin } from "../../../control/service/stack.ts";
 import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { findVersion } from "../../../store/service-rollback.ts";
 import { describeSkippedJob, runsOnDeploy } from "../jobs.ts";
 import { isOnSpec, withForceUpdate } from "../recorded-spec.ts";
 
@@ -74,22 +74,4 @@ function findReasonToStop(draft: Draft, service: ConfiguredService, target: Serv
   const wouldRun =
     evaluateHealth(draft, service).kind !== "running" && !isOnSpec(draft, service.spec, withForceUpdate(target, 0));
   return wouldRun || isStopped(service.spec) ? describeSkippedJob(Name, "start") : undefined;
-}
-
-type Version = Pick<ConfiguredService, "spec" | "specVersion">;
-
-/** Reuses an earlier version with the same tasks, so that the replicas that still have this version keep running. */
-function findVersion(draft: Draft, service: ConfiguredService, spec: ServiceSpec): Version {
-  const { previousSpec, previousSpecVersion = service.specVersion, revisions = [] } = service;
-  const candidates: readonly Version[] = [
-    ...(isHeld(service) ? [] : [service]),
-    ...(previousSpec === undefined ? [] : [{ spec: previousSpec, specVersion: previousSpecVersion }]),
-    ...revisions.filter(({ wasHeld }) => wasHeld !== true).reverse(),
-  ];
-  const match = candidates.find((other) =>
-    compareSpecsSafely(producesSameTasks, withForceUpdate(other.spec, spec.TaskTemplate.ForceUpdate), spec),
-  );
-  return match === undefined
-    ? { spec, specVersion: getNextSpecVersion(draft, service) }
-    : { spec: withTaskFieldsFrom(match.spec, spec), specVersion: match.specVersion };
 }
