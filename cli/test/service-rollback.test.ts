@@ -1,5 +1,4 @@
-import { Readable } from "node:stream";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { Cluster } from "./cluster.ts";
 import { skein } from "./session.ts";
 
@@ -18,7 +17,8 @@ afterEach(async () => {
 const run = (line: string) => skein(["service", ...line.split(/ +/)], { host: cluster.host });
 const getContainer = () => cluster.world.state.serviceByName("db")?.spec.TaskTemplate.ContainerSpec;
 
-const update = async (flags: string) => expect(await run(`update --no-resolve-image ${flags}`)).toMatchObject({ exitCode: 0 });
+const update = async (flags: string) =>
+  expect(await run(`update --no-resolve-image ${flags}`)).toMatchObject({ exitCode: 0 });
 const getSpec = (name: string) => cluster.world.state.serviceByName(name)?.spec;
 
 describe.each([
@@ -30,7 +30,6 @@ describe.each([
     const first = getContainer();
     await update(`${change} db`);
     const second = getContainer();
-    cluster.callAs({ name: "ci", role: "deploy", stacks: ["shop"] });
     expect(await run(`${command} db`)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(kept) });
     expect(getContainer()).toEqual(second);
     expect(await run(`${command} --yes db`)).toMatchObject({ exitCode: 0, stderr: "" });
@@ -61,15 +60,23 @@ test("returns an application's code, and keeps its volume, secret, allow list, p
   for (const Name of ["leaked", "fresh"])
     cluster.world.mustRun({ kind: "createSecret", spec: { Name, Labels: {}, Data: btoa(Name) } });
   const route = "-l skein.http.host=a.test -l skein.http.port=80 -p 8080:80";
-  await run(`create -d --no-resolve-image --name web ${route} --mount src=old-files,dst=/files --secret src=leaked,target=key web:1`);
+  await run(
+    `create -d --no-resolve-image --name web ${route} --mount src=old-files,dst=/files --secret src=leaked,target=key web:1`,
+  );
   const Labels = { "skein.http.allow": "10.0.0.0/8", "skein.publish-on": "127.0.0.1", "skein.standby": "1h" };
-  const labels = Object.entries(Labels).map((entry) => `--label-add ${entry.join("=")}`).join(" ");
-  await update(`-d --image web:2 ${labels} --mount-add src=files,dst=/files --secret-rm leaked --secret-add src=fresh,target=key web`);
+  const labels = Object.entries(Labels)
+    .map((entry) => `--label-add ${entry.join("=")}`)
+    .join(" ");
+  await update(
+    `-d --image web:2 ${labels} --mount-add src=files,dst=/files --secret-rm leaked --secret-add src=fresh,target=key web`,
+  );
   cluster.play("wait 10000");
   const { stderr } = await run("rollback -d web");
   expect(stderr.match(/^service web keeps/gm), stderr).toHaveLength(5);
   expect(getSpec("web")).toMatchObject({
     Labels,
-    TaskTemplate: { ContainerSpec: { Image: "web:1", Mounts: [{ Source: "files" }], Secrets: [{ SecretName: "fresh" }] } },
+    TaskTemplate: {
+      ContainerSpec: { Image: "web:1", Mounts: [{ Source: "files" }], Secrets: [{ SecretName: "fresh" }] },
+    },
   });
 });

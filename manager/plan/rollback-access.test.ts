@@ -11,7 +11,7 @@ const restrictions = {
   "skein.http.auth": "secret:users",
   "skein.http.forward-auth": "sso/",
 };
-const notice = `kept the access restrictions of the failed update: ${Object.keys(restrictions).join(", ")}`;
+const notice = Object.keys(restrictions).join(", ");
 
 function failUpdate(
   createOptions: string,

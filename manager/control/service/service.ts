@@ -261,7 +261,8 @@ export function checkRollback(
   const warnings = [...checkWithFeatures(draft, to.spec, { service, context, isRollback: true }), ...notices];
   // The previous spec must stay the target, so that the user can still restore it.
   const keepsAll = notices.length > 0 && !isHeld(service) && compareSpecsSafely(isSameSpec, service.spec, to.spec);
-  const hint = "nothing else differs, so nothing was rolled back. To restore these settings too, use skein service rollback --yes";
+  const hint =
+    "nothing else differs, so nothing was rolled back. To restore these settings too, use skein service rollback --yes";
   return { to, warnings: keepsAll ? [...warnings, hint] : warnings, keepsAll };
 }
 

@@ -5,6 +5,7 @@ import type { GrantId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import { complete } from "../../../base/pausable.ts";
 import type { Permissions } from "../../../model/cluster/access.ts";
+import { isReplica } from "../../../model/release/hold.ts";
 import { findNotices } from "../../api/overview/problem.ts";
 import { createDraft } from "../../store/draft.ts";
 import { advance } from "./control/advance.ts";
