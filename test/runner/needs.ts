@@ -80,6 +80,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "test/e2e/recovery/reboots.long.ts": ["curl", "haproxy"],
   "test/e2e/tools/ansible.long.ts": ["ansible", "dockerPy"],
   "test/e2e/upgrade/old-versions.long.ts": ["age"],
+  "test/releases/volume-backups.test.ts": ["restic", "all capabilities if root"],
   "worker/features/backups/restic/ssh-errors.test.ts": ["restic", "ssh"],
   "worker/features/backups/test/node.ts": ["restic", "all capabilities if root"],
   "worker/features/moves/target.test.ts": ["rsync"],
