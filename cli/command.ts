@@ -52,7 +52,9 @@ export function command<FlagSet extends Flags>(definition: CommandDefinition<Fla
         return 0;
       }
       checkArgumentCount(definition, rest.length);
-      return definition.run(context, values, rest);
+      if (!("yes" in definition.flags)) return definition.run(context, values, rest);
+      const { withGate } = await import("./gate.ts");
+      return definition.run(withGate(context, "yes" in values && values["yes"] === true), values, rest);
     },
   };
 }

@@ -3,7 +3,7 @@ import { CliError } from "../client/error.ts";
 import type { Context } from "./command.ts";
 import { boolFlag } from "./flag.ts";
 
-export const yesFlag = boolFlag("Do not prompt for confirmation", "y");
+export const yesFlag = boolFlag("Accept the losses that the command would cause, without a prompt", "y");
 
 interface Confirmation {
   /** The value of --yes. */

@@ -10,6 +10,7 @@ import {
   UnavailableError,
 } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
+import type { Loss } from "../../model/cluster/loss.ts";
 import { formatSshUrl, type SshAddress } from "../ssh/address.ts";
 import { readCertificateNotice } from "./certificate-notice.ts";
 import { readSkeinVersion } from "./compat/daemon-version.ts";
@@ -227,9 +228,9 @@ async function negotiateCapabilities(
  */
 export async function toResponseError(response: IncomingMessage): Promise<CliError> {
   const status = response.statusCode ?? 0;
-  const reason = parseErrorMessage(await readBody(response), status);
+  const { reason, losses } = parseError(await readBody(response), status);
   const isTransient = response.headers["retry-after"] !== undefined;
-  const failure = new ApiError(status, reason);
+  const failure = new ApiError(status, reason, losses);
   return status === 503 && isTransient ? new UnavailableError(failure.message, { isUnapplied: true }) : failure;
 }
 
@@ -355,14 +356,15 @@ function formatQuery(query: Query | undefined): string {
   return input.length === 0 ? "" : `?${new URLSearchParams(input).toString()}`;
 }
 
-function parseErrorMessage(text: string, status: number | undefined): string {
+function parseError(text: string, status: number | undefined): { reason: string; losses?: readonly Loss[] } {
   try {
     const response: unknown = JSON.parse(text);
-    if (typeof response === "object" && response !== null && "message" in response) return String(response.message);
+    if (typeof response === "object" && response !== null && "message" in response)
+      return { reason: String(response.message), losses: (response as { Losses?: readonly Loss[] }).Losses ?? [] };
   } catch {
     // A non-JSON body comes from a proxy or another server, so show it as plain text.
   }
-  return text.trim() === "" ? `HTTP status ${status}` : text.trim();
+  return { reason: text.trim() === "" ? `HTTP status ${status}` : text.trim() };
 }
 
 function parseJsonResponse(text: string): unknown {

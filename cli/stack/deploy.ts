@@ -17,7 +17,6 @@ import { boolFlag, stringFlag } from "../flag.ts";
 import { composeFlags, createDataReader, loadFiles } from "./files.ts";
 import { previewFlags, toPreviewOptions } from "./preview-flags.ts";
 import { openProjectFiles } from "./project-files.ts";
-import { findPrompt } from "./prompt.ts";
 import { revisionFlags } from "./revision-flags.ts";
 import { findCaller } from "./viewer.ts";
 
@@ -101,7 +100,6 @@ export const deploy = command({
       options: values,
       ...(preview && { preview }),
       builtImages: builds,
-      confirm: findPrompt(context, values.yes),
       ...(values["with-registry-auth"] && { getRegistryAuth }),
     };
     return values["dry-run"] === true

@@ -39,42 +39,24 @@ function reply(text: string | undefined): void {
   );
 }
 
-describe.each([
-  ["deploy", (flags: string) => deploy(database("old"), flags)],
-  ["rollback", (flags: string) => run(`stack rollback -d shop ${flags}`)],
-])("a %s that switches the volume", (_, send) => {
+describe("a deploy that switches the volume", () => {
   test.each([
-    [undefined, "", 0, "shop_old"],
-    [undefined, "--strict", 1, "shop_new"],
+    [undefined, "", 1, "shop_new"],
+    [undefined, "--dry-run", 0, "shop_new"],
+    [undefined, "--strict --yes", 1, "shop_new"],
     [undefined, "--strict --dry-run", 1, "shop_new"],
     ["n\n", "", 1, "shop_new"],
     ["y\n", "", 0, "shop_old"],
     ["", "--yes", 0, "shop_old"],
+    [undefined, "--yes", 0, "shop_old"],
   ])("with the terminal input %j and the flags %j exits with %i, and leaves %s", async (input, flags, code, volume) => {
     for (const name of ["old", "new"]) await deployAndWait(database(name), "--yes");
     reply(input);
-    const { exitCode, stderr } = await send(flags);
+    const { exitCode, stderr } = await deploy(database("old"), flags);
     expect([exitCode, getContainer()?.Mounts?.[0]?.Source]).toEqual([code, volume]);
-    expect(stderr.match(/^warning: .*shop_new.*shop_old/gm)).toHaveLength(1);
+    expect(stderr).toMatch(/no longer mounts shop_new.*shop_old/);
     expect(stderr.includes("[y/N]")).toBe(Boolean(input));
   });
-});
-
-test("asks only before the second rollback, which --strict refuses", async () => {
-  reply("n\n");
-  for (const tag of [1, 2]) await deployAndWait(database("data", tag).replace(":/data", ":/data:ro"));
-  expect(await run("stack rollback --strict shop")).toMatchObject({ exitCode: 0, stderr: "" });
-  expect((await run("stack rollback --strict shop")).stderr).toMatch(/has rolled back.*--strict is set/s);
-  expect((await run("stack rollback shop")).stderr).toMatch(/has rolled back.*Canceled/s);
-  expect(getContainer()?.Image).toBe("db:1");
-});
-
-test("asks before a rollback puts an older image on a writable volume, which --strict refuses", async () => {
-  reply("n\n");
-  for (const tag of [1, 2]) await deployAndWait(database("data", tag));
-  expect((await run("stack rollback --strict shop")).stderr).toMatch(/older image db:1.*--strict is set/s);
-  expect((await run("stack rollback shop")).stderr).toMatch(/older image db:1.*Canceled/s);
-  expect(getContainer()?.Image).toBe("db:2");
 });
 
 test("advises a secret definition that keeps a rotation", async () => {

@@ -31,7 +31,7 @@ describe.each(["scale db=1", "update --replicas 1 db"])("service %s", (command) 
     ["n\n", "", 1],
     ["y\n", "", 0],
     ["", " --yes", 0],
-    [undefined, "", 0],
+    [undefined, "", 1],
   ])(
     "with the terminal input %j and the flags %j exits with %i, and reports no convergence",
     async (input, flags, code) => {

@@ -1,3 +1,4 @@
+import type { Loss } from "../../model/cluster/loss.ts";
 import { CliError } from "../error.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 
@@ -31,13 +32,16 @@ export interface Api {
 export class ApiError extends CliError {
   readonly status: number;
   readonly reason: string;
-  constructor(status: number, reason: string) {
+  /** Not empty if the leader has refused a write until these losses are accepted. */
+  readonly losses: readonly Loss[];
+  constructor(status: number, reason: string, losses: readonly Loss[] = []) {
     // The API repeats SwarmKit's gRPC prefix for clients that match on it. It means nothing to a user.
     super(
       `Error response from daemon: ${indentContinuationLines(reason.replace(/^rpc error: code = \w+ desc = /, ""))}`,
     );
     this.status = status;
     this.reason = reason;
+    this.losses = losses;
   }
 }
 

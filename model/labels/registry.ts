@@ -1,6 +1,7 @@
 import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
+import { acceptLabel } from "../cluster/loss.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { rejectConflictingRoutes } from "../http/claims.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
@@ -122,6 +123,7 @@ const rules: ReadonlyMap<string, LabelRule> = new Map(
       expected: "a list of absolute container paths such as /cache,/var/log/app",
       accepts: isValidVolumeIgnore,
     },
+    [acceptLabel]: { expected: "a list of the names of losses", accepts: () => true },
     [stoppedLabel]: createEnumRule("true", "false"),
     [stickyLabel]: createEnumRule("client-ip", "off"),
     [publishIpv6Label]: createEnumRule("auto", "relay"),

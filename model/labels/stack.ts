@@ -16,8 +16,16 @@ export const containerNameLabel = "compose.container-name";
 /** Service and container label: a digest of the project files that the service mounts from its node. */
 export const mountedFilesLabel = "compose.mounted-files";
 
+/** Service label: the names and states of the variables that the compose file uses for the service. It has no values. */
+export const variablesLabel = "compose.variables";
+
 /** The labels that the first deploy after an upgrade may add to a service whose compose file is unchanged. */
-export const recordedLabels: readonly string[] = [dependsOnLabel, containerNameLabel, mountedFilesLabel];
+export const recordedLabels: readonly string[] = [
+  dependsOnLabel,
+  containerNameLabel,
+  mountedFilesLabel,
+  variablesLabel,
+];
 
 export function isContainerName(name: string): boolean {
   return /^[a-z0-9][\w.-]{0,252}$/i.test(name);

@@ -1,4 +1,5 @@
 import type { KeptService } from "../../base/kept-services.ts";
+import type { Loss } from "../cluster/loss.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { ServiceSpec } from "../service/spec.ts";
@@ -93,8 +94,10 @@ export interface StackDeployResponse {
   readonly Warnings: readonly string[];
   /** The entries of `Warnings` that only state the limits of a rollback, or a measured cost. `--strict` accepts them. */
   readonly Notes?: readonly string[];
-  /** The entries of `Warnings` that a user should confirm, such as a switch to another volume. */
+  /** The entries of `Warnings` that describe a loss, such as a switch to another volume. */
   readonly Confirmations?: readonly string[];
+  /** In a dry run, the losses for which the leader would refuse the deploy. */
+  readonly Losses?: readonly Loss[];
   /** The services whose data a rollback puts at risk, unless its `Keep` names them. */
   readonly AtRisk?: readonly string[];
 }

@@ -7,7 +7,6 @@ import { waitForServices } from "../../../client/service/wait.ts";
 import type { Service } from "../../../model/api/responses.ts";
 import { command } from "../../command.ts";
 import { yesFlag } from "../../confirm.ts";
-import { reviewScaling } from "../scale-review.ts";
 import { waitFlags } from "../spec/flags.ts";
 
 export const scale = command({
@@ -15,7 +14,7 @@ export const scale = command({
   summary: "Scale one or more replicated services",
   about:
     "Set the number of replicas of one or more services and wait for them to converge. Existing tasks are not restarted. " +
-    "On a terminal, it asks before it scales a set of members below its majority.",
+    "Scaling a set of members below its majority needs a confirmation.",
   examples: [
     ["skein service scale web=5", "Scale a service to five replicas"],
     ["skein service scale web=0 worker=2", "Scale two services (0 stops all tasks but keeps the service)"],
@@ -26,12 +25,13 @@ export const scale = command({
   run: async (context, values, rest) => {
     const { api, terminal } = context;
     const scaleRequests = rest.map(parseScaleArgument);
-    // A declined prompt must leave all services unchanged. The errors of the other services are reported below.
+    // A refused loss must leave the other services unchanged. The errors of unknown services are reported below.
     const minorities = new Set<string>();
     for (const { name, replicas } of scaleRequests) {
       const service = await getIfAllowed<Service>(api, `/services/${encodeURIComponent(name)}`);
-      if (service !== undefined && (await reviewScaling(context, service, replicas, values.yes))) minorities.add(name);
+      if (service !== undefined && losesMajority(service, replicas)) minorities.add(name);
     }
+    scaleRequests.sort((left, right) => Number(minorities.has(right.name)) - Number(minorities.has(left.name)));
     const waitTargets: WaitTarget[] = [];
     for (const { name, replicas } of scaleRequests) {
       const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
@@ -49,6 +49,10 @@ export const scale = command({
     return values.detach === true ? 0 : waitForServices(context, waitTargets, values);
   },
 });
+
+export function losesMajority({ Majority = 0 }: Service, replicas: number): boolean {
+  return replicas > 0 && replicas < Majority;
+}
 
 /** Returns the spec with a new replica count. Throws for global services. */
 export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {

@@ -11,10 +11,10 @@ import type { Service } from "../../../model/api/responses.ts";
 import { getRegistryAuthHeader } from "../../api/registry-auth.ts";
 import { type Context, command } from "../../command.ts";
 import { yesFlag } from "../../confirm.ts";
-import { reviewScaling } from "../scale-review.ts";
 import { type UpdateValues, updateFlags } from "../spec/flags.ts";
 import { resolveNetworkIds, resolveRemovedNetworks } from "../spec/resolve.ts";
 import { applyUpdateFlags } from "../spec/update.ts";
+import { losesMajority } from "./scale.ts";
 
 /** Reads the spec, applies the flags and sends the whole spec back. */
 export const update = command({
@@ -38,7 +38,6 @@ export const update = command({
     const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
     if (values.rollback === true) rejectFlagsWithRollback(values);
     const spec = applyUpdateFlags(service.Spec, values, await resolveInputs(context, values, service));
-    const hasLostMajority = await reviewScaling(context, service, spec.Mode.Replicated?.Replicas ?? 0, values.yes);
     const sendsAuth = values["with-registry-auth"] === true;
     const auth = sendsAuth
       ? await getRegistryAuthHeader(spec.TaskTemplate.ContainerSpec.Image, context.environment)
@@ -60,7 +59,7 @@ export const update = command({
       previousUpdateStartTime: getPreviousUpdateStartTime(updateResult.before),
       isRollback,
       keptImage,
-      hasLostMajority,
+      hasLostMajority: losesMajority(service, spec.Mode.Replicated?.Replicas ?? 0),
     };
     return values.detach === true
       ? reportKeptImages(context, [waitTarget])

@@ -1,6 +1,7 @@
 import { type ErrorCode, SkeinError } from "../../../base/error.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { LossError, splitLossNames } from "../../../model/cluster/loss.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
@@ -25,8 +26,9 @@ export function withAuthorization(route: ClusterRoute): ClusterRoute {
     handle: (manager, received) => {
       const call = withCurrentPreviews(received, manager);
       const { caller } = call;
+      const accept = call.query.getAll("accept").flatMap(splitLossNames);
       const managerWithAuthor = withSubmit(manager, (command, signal) =>
-        manager.submit({ ...command, ...getAuthor(caller) }, signal),
+        manager.submit({ ...command, ...getAuthor(caller), accept }, signal),
       );
       return route.handle(
         caller.role === "admin" ? managerWithAuthor : restrictManager(caller, managerWithAuthor),
@@ -68,7 +70,13 @@ export async function withRedactedErrors<Result>(
   } catch (error) {
     if (!(error instanceof SkeinError) || error instanceof AuthorizationError || caller.stacks === undefined)
       throw error;
-    const redactedMessage = createNameRedactor(caller, unrestrictedView)(error.message);
+    const redact = createNameRedactor(caller, unrestrictedView);
+    if (error instanceof LossError)
+      throw new LossError(
+        error.losses.map((loss) => ({ ...loss, Message: redact(loss.Message) })),
+        error.holder,
+      );
+    const redactedMessage = redact(error.message);
     throw redactedMessage === error.message
       ? error
       : new SkeinError(errorCodesByStatus[error.http] ?? "PRECONDITION", { reason: redactedMessage });

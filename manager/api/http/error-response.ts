@@ -1,6 +1,7 @@
 import { AssertionError } from "../../../base/assert.ts";
 import { type ErrorCode, getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
+import { LossError } from "../../../model/cluster/loss.ts";
 import type { ApiLog } from "../call.ts";
 import { type ApiResponse, json } from "../call.ts";
 
@@ -14,6 +15,7 @@ const transientCodes: readonly ErrorCode[] = ["NO_LEADER", "MANAGER_STARTING", "
 
 /** Converts any thrown value to a Docker API error response. An unexpected error is a bug in Skein and is logged. */
 export function toErrorResponse(error: unknown, log: ApiLog, { isRepeatable = false }: ErrorOptions = {}): ApiResponse {
+  if (error instanceof LossError) return json(error.http, { message: error.clientText, Losses: error.losses });
   if (error instanceof SkeinError) {
     const response = json(error.http, { message: error.clientText });
     const isRetryable = transientCodes.includes(error.code) || (isRepeatable && error.code === "OUTCOME_UNKNOWN");

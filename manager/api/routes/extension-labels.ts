@@ -1,5 +1,6 @@
 import { getErrorMessage, invalid } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
+import { acceptLabel } from "../../../model/cluster/loss.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { skeinLabelPrefix } from "../../../model/labels/registry.ts";
@@ -129,6 +130,6 @@ function listOmittedLabels(service: ConfiguredService, spec: ServiceSpec): reado
 /** Leaves out the labels that record a temporary state, which any deploy ends. */
 function listSettings({ Labels }: ServiceSpec): readonly string[] {
   return Object.keys(Labels).filter(
-    (label) => label.startsWith(skeinLabelPrefix) && label !== stoppedLabel && label !== switchLabel,
+    (label) => label.startsWith(skeinLabelPrefix) && ![stoppedLabel, switchLabel, acceptLabel].includes(label),
   );
 }

@@ -18,6 +18,7 @@ import {
 } from "../../authz/rbac/commands.ts";
 import { describeRequestedSpec } from "../audit/describe.ts";
 import { done } from "../check.ts";
+import { gateService } from "../gate/service.ts";
 import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
 import { createService, removeService, updateService } from "../service/service.ts";
@@ -39,7 +40,7 @@ export const serviceCommands = {
       const result = createService(draft, command, context);
       recordComposeOrigin(draft, result.id, command.composeFile);
       const warnings = checkSharedNames(draft, { ...command, id: result.id }, context.now);
-      return { ...result, warnings: [...result.warnings, ...warnings] };
+      return { ...result, warnings: [...gateService(draft, result.id, command), ...result.warnings, ...warnings] };
     },
   },
   updateService: {
@@ -54,7 +55,8 @@ export const serviceCommands = {
       shareImage(draft, command, context);
       const result = updateService(draft, command, context);
       recordComposeOrigin(draft, command.id, command.composeFile);
-      return { ...result, warnings: [...result.warnings, ...checkSharedNames(draft, command, context.now)] };
+      const losses = command.rollback ? [] : gateService(draft, command.id, command);
+      return { ...result, warnings: [...losses, ...result.warnings, ...checkSharedNames(draft, command, context.now)] };
     },
   },
   removeService: {

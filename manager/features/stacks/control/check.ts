@@ -31,6 +31,7 @@ import { listCostNotes, listWarnings } from "../warnings/warnings.ts";
 import { resolveFiles, storeFiles, withoutDraftIds } from "./files.ts";
 import { requireAuthServices } from "./forward-auth.ts";
 import { releaseFreedPorts } from "./freed-ports.ts";
+import { gateDeploy } from "./gate.ts";
 import { type Actor, type DeployRequest, executeAs, type RequestedService, withSubject } from "./request.ts";
 import { rejectRouteConflicts } from "./route-conflicts.ts";
 import { applyStep } from "./steps.ts";
@@ -67,7 +68,7 @@ export interface CheckResult extends Pick<DeployOrder, "steps" | "laterReleases"
   /** The services that are neither deployed nor removed. */
   readonly others: readonly ConfiguredService[];
   readonly changes: readonly StackObjectChange[];
-  readonly report: Pick<StackDeployResponse, "Warnings" | "Notes" | "Confirmations" | "AtRisk">;
+  readonly report: Pick<StackDeployResponse, "Warnings" | "Notes" | "Confirmations" | "Losses" | "AtRisk">;
 }
 
 /** The revision stores its warnings, and has to fit into one Raft entry. */
@@ -119,11 +120,13 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
   requireAuthServices(outcome, specs);
   // No user can resolve a conflict during an automatic rollback, which therefore only warns.
   if (proposal.isAutomatic !== true) yield* rejectRouteConflicts(transition, unlisted);
-  const final = yield* listWarnings(transition, unlisted, actor.context);
+  const { losses, unaccepted } = yield* gateDeploy(transition, rollbackTo === undefined ? proposal : {});
+  const final = yield* listWarnings(transition, { unlisted, losses }, actor.context);
+  notes.unshift(...final.notes);
   notes.push(...(yield* listCostNotes(transition, rollbackTo !== undefined, actor.context)));
   notes.push(...(yield* listUrlCountNotes(transition)));
-  const confirmations = [...(proposal.confirmations ?? []), ...final.confirmations];
-  const atRisk = final.confirmations.length === 0 ? [] : (proposal.atRisk ?? []);
+  const confirmations = [...(proposal.confirmations ?? []), ...losses.map(({ Message }) => Message)];
+  const atRisk = losses.length === 0 ? [] : (proposal.atRisk ?? []);
   if (rollbackTo !== undefined && atRisk.length > 0) {
     const command = formatRollbackCommand(stack, rollbackTo, [...(proposal.keep ?? []), ...atRisk]);
     notes.push(`to roll back everything but ${atRisk.join(", ")}, run: ${command}`);
@@ -158,6 +161,7 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
       ],
       ...(notes.length > 0 && { Notes: notes }),
       ...(confirmations.length > 0 && { Confirmations: confirmations }),
+      ...(unaccepted.length > 0 && { Losses: unaccepted }),
       ...(atRisk.length > 0 && { AtRisk: atRisk }),
     },
   };

@@ -33,6 +33,8 @@ const routes = [...listCommandRoutes(managerFeatures), ...(stacks.createRoutes?.
 /** Calls the real routes of one stack as one user, on a `TestLeader`. */
 export class StackClient {
   headers: Readonly<Record<string, string>> = {};
+  /** The query string of each request. By default, the user accepts every loss. */
+  query = "accept=*";
   readonly #backend: ManagerBackend;
   readonly #caller: Caller;
   readonly #stack: string;
@@ -113,7 +115,7 @@ export class StackClient {
       url: path,
       path,
       params: { id: this.#stack, ...params },
-      query: new URLSearchParams(),
+      query: new URLSearchParams(this.query),
       headers: { "content-type": "application/json", ...this.headers },
       body: Buffer.from(JSON.stringify(body ?? {})),
       minor: 47,

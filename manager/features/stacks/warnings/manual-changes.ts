@@ -1,4 +1,5 @@
 import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
+import { acceptLabel, type Loss } from "../../../../model/cluster/loss.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
@@ -8,7 +9,7 @@ import { recordedLabels } from "../../../../model/labels/stack.ts";
 import { isStopped, stoppedLabel } from "../../../../model/labels/stopped.ts";
 import { toCanonicalFields } from "../../../../model/service/canonical-spec.ts";
 import { imageLabel } from "../../../../model/service/compose-origin.ts";
-import { getMode, isJob } from "../../../../model/service/service.ts";
+import { getMode } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { findChangedFields } from "../../../../model/service/spec-change.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
@@ -25,33 +26,35 @@ import {
 } from "../history.ts";
 import { listKeptServices } from "../kept-services.ts";
 import { toRecordedSpec } from "../recorded-spec.ts";
-import { listSecretNames, type RevertedSecret } from "./secrets.ts";
 import type { Transition } from "./transition.ts";
 
-/** Names each live setting that no deploy has written, and that the revision overwrites. `reverted` have their own warning. */
+export interface Remark {
+  readonly text: string;
+  /** A note is harmless, so --strict accepts it. */
+  readonly isNote: boolean;
+}
+
+/** Names each live setting that no deploy has written, and that the revision overwrites. A reverted secret is a loss instead. */
 export function* listOverwrittenChanges(
   { stack, before: view, after: outcome, changed }: Transition,
-  reverted: readonly RevertedSecret[],
-): Pausable<readonly string[]> {
-  const revertedNames = new Set(reverted.map(({ name }) => name));
+  losses: readonly Loss[],
+): Pausable<readonly Remark[]> {
+  const withRevertedSecret = new Set(losses.flatMap(({ Kind, Service }) => (Kind === "secret" ? [Service] : [])));
   const versionsByName = listDeployedVersions(view, stack);
   // An unfinished first deploy may not have created a service yet.
   const removed = new Set(findLastSuccess(view, stack) && listRecentVersions(view, stack).removed);
-  return yield* flatMapPausably(changed, ({ name, before, after }) => {
+  return yield* flatMapPausably(changed, ({ name, before, after }): readonly Remark[] => {
     if (after === undefined) return [];
     const prefix = `the revision undoes a manual change: service ${name}`;
-    if (before === undefined) return removed.has(name) ? [`${prefix} was removed`] : [];
+    if (before === undefined) return removed.has(name) ? [{ text: `${prefix} was removed`, isNote: true }] : [];
     const deployed = (versionsByName.get(name) ?? []).map((entry) => getSpec(view, entry));
     const [current, next] = [toRecordedSpec(view, before.spec), toRecordedSpec(outcome, after.spec)];
-    const nextSecrets = listSecretNames([after]);
-    const lostSecrets = [...listSecretNames([before])].filter((secret) => !nextSecrets.has(secret));
-    const isRotation = lostSecrets.length > 0 && lostSecrets.every((secret) => revertedNames.has(secret));
     const settings = tolerateInvalidSpec(() => listOverwrittenSettings(deployed, current, next), []).filter(
-      (setting) => setting !== "secrets" || !isRotation,
+      (setting) => setting !== "secrets" || !withRevertedSecret.has(name),
     );
-    return settings.length === 0
-      ? []
-      : [`${prefix} (${settings.join(", ")}). To keep the change, deploy a file that has it, or repeat it afterwards`];
+    const text = `${prefix} (${settings.join(", ")}). To keep the change, deploy a file that has it, or repeat it afterwards`;
+    // Scaling by hand must not make --strict refuse the next release.
+    return settings.length === 0 ? [] : [{ text, isNote: settings.every((each) => each.startsWith("replicas ")) }];
   });
 }
 
@@ -113,14 +116,15 @@ function listOverwrittenSettings(
   const isAutomatic = (name: string): boolean =>
     (name === "replicas" && parseAutoscale(current) !== undefined) ||
     (name === "image" && current.Labels[followLabel] !== undefined) ||
-    // A rollback stops a job that must not run again.
-    (name === `label ${stoppedLabel}` && isJob(current));
+    name === `label ${acceptLabel}` ||
+    // A deploy is the usual way to start a stopped stack.
+    name === `label ${stoppedLabel}`;
   return [...new Set([...live.keys(), ...final.keys()])]
     .filter((name) => !isAutomatic(name) && [final, ...versions].every((other) => other.get(name) !== live.get(name)))
     .sort()
     .map((name) => {
       if (name === "replicas") return `replicas ${live.get(name)} → ${final.get(name)}`;
-      return name === `label ${stoppedLabel}` ? "stopped" : name;
+      return name;
     });
 }
 

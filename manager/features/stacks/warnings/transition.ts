@@ -2,25 +2,14 @@ import { omit } from "../../../../base/collections.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { isHeld } from "../../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
+import type { Transition as ClusterTransition } from "../../../control/gate/transition.ts";
 import { createDraft } from "../../../store/draft.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import { listServices } from "../history.ts";
 
-/** A stack before a revision, and after the revision's last step. */
-export interface Transition {
+/** A stack before a revision, and after the revision's last step. `services` is sorted by name. */
+export interface Transition extends ClusterTransition {
   readonly stack: string;
-  readonly before: IndexedView;
-  readonly after: IndexedView;
-  /** Every service of either state, sorted by name. */
-  readonly services: readonly ServiceTransition[];
-  /** The services that are created, changed or removed. */
-  readonly changed: readonly ServiceTransition[];
-}
-
-export interface ServiceTransition {
-  readonly name: string;
-  readonly before: ConfiguredService | undefined;
-  readonly after: ConfiguredService | undefined;
 }
 
 export function compareStates(stack: string, before: IndexedView, outcome: IndexedView): Transition {

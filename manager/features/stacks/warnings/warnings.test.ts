@@ -1,13 +1,9 @@
-import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
 import type { StackDeployRequest, StackDeployResponse, StackRevisionSpecs } from "../../../../model/stack/api.ts";
 import { joinCommand } from "../../../plan/scenario/leader.ts";
-import { createDraft } from "../../../store/draft.ts";
 import { deployer, StackClient, type StackFile } from "../test/client.ts";
 import { StackCluster } from "../test/cluster.ts";
-import { listDowngrades } from "./images.ts";
-import { compareStates } from "./transition.ts";
 
 let cluster: StackCluster;
 beforeEach(() => {
@@ -16,7 +12,6 @@ beforeEach(() => {
 
 const route = (host: string): string => `skein.http.host=${host}.test skein.http.port=80`;
 const pg = (volume: string): string => `volume=${volume}:/var/lib/postgresql/data`;
-const members = "hostname=db-{{.Task.Slot}} volume=db-{{.Task.Slot}}:/data";
 
 async function preview(file: StackFile, options: StackDeployRequest = {}): Promise<readonly string[]> {
   return (await cluster.admin.deploy(file, { ...options, DryRun: true })).Warnings;
@@ -27,120 +22,6 @@ async function rollBack(options = {}): Promise<StackDeployResponse> {
   await cluster.finish();
   return response;
 }
-
-test("gives a deploy, a rollback and their dry runs the same warnings between the same two states", async () => {
-  const optional = (...options: readonly string[]) => fc.constantFrom("", ...options);
-  const service = (key: string) =>
-    fc
-      .tuple(
-        optional("image=app:2", "replicas=2", "env=A=1"),
-        optional(`volume=${key}_old:/data`, `volume=${key}_new:/data`, "volume=shared:/files"),
-        optional(route(key), route(`${key}2`), `${route(key)} skein.http.allow=10.0.0.0/8`),
-        optional("skein.release.command=migrate"),
-        optional("secret=shop_key"),
-      )
-      .map((options) =>
-        [...options, ...(options[1] === "" || options[0] !== "" ? [] : ["skein.standby=1h"])].join(" "),
-      );
-  const revision = fc.record({
-    file: fc.record({ web: service("web"), db: service("db"), api: service("api") }, { requiredKeys: ["web"] }),
-    content: fc.constantFrom("one", "two"),
-  });
-  const seen: string[] = [];
-  const property = fc.asyncProperty(
-    revision,
-    revision,
-    optional("replicas=3", "env=FIX=1"),
-    async (first, second, hotfix) => {
-      const deploy = ({ file, content }: typeof first, DryRun = false) =>
-        cluster.deploy(file, { Prune: true, DryRun, Secrets: [cluster.admin.toFile("shop_key", content)] });
-      const results: (readonly string[])[] = [];
-      for (const send of [
-        (DryRun: boolean) => deploy(first, DryRun),
-        (DryRun: boolean) => rollBack({ To: 1, DryRun }),
-      ]) {
-        cluster = new StackCluster();
-        for (const each of [first, second]) await deploy(each);
-        if (hotfix !== "") cluster.updateService("web", hotfix);
-        await cluster.wait(10);
-        const [dry, real] = [await send(true), await send(false)];
-        expect([dry.Warnings, dry.Confirmations]).toEqual([real.Warnings, real.Confirmations]);
-        results.push([
-          ...real.Warnings.filter((text) => real.Notes?.includes(text) !== true),
-          ...(real.Confirmations ?? []),
-        ]);
-      }
-      expect(results[1]).toEqual(results[0]);
-      seen.push(...(results[0] ?? []));
-    },
-  );
-  await fc.assert(property, { numRuns: Number(process.env["RUNS"] ?? 40), seed: Number(process.env["SEED"] ?? 1) });
-  for (const text of [
-    "older data",
-    "older image",
-    "is removed",
-    "Removing route",
-    "standby",
-    "restriction",
-    "older content",
-    "manual",
-  ])
-    expect(seen.join("\n")).toContain(text);
-});
-
-describe("data", () => {
-  test.each<[string, StackFile, StackFile, RegExp, boolean]>([
-    ["another volume", { db: pg("old") }, { db: pg("new") }, /mounts old, and starts on .* of new/, true],
-    ["another volume at another path", { db: pg("old") }, { db: "volume=new:/pg" }, /old.* new at \/pg/, true],
-    [
-      "a volume at another path",
-      { db: "volume=old:/data" },
-      { db: "volume=old:/other" },
-      /mounts old at \/other instead of \/data/,
-      true,
-    ],
-    [
-      "a name template that another service also has",
-      { db: "volume={{.Service.Name}}-{{.Task.Slot}}:/pg", etcd: "volume={{.Service.Name}}-{{.Task.Slot}}:/etcd" },
-      { db: "volume=new:/data", etcd: "volume={{.Service.Name}}-{{.Task.Slot}}:/etcd" },
-      /shop_db no longer mounts shop_db-1, and starts on .* of new/,
-      true,
-    ],
-    [
-      "the volumes of several slots",
-      { db: "replicas=3 volume=old-{{.Task.Slot}}:/pg" },
-      { db: "replicas=2 volume=new-{{.Task.Slot}}:/pg" },
-      /no longer mounts old-\{1..3\}, and starts on .* of new-\{1..2\} at/,
-      true,
-    ],
-    [
-      "a set that loses its majority",
-      { db: `replicas=3 ${members}` },
-      { db: `replicas=1 ${members}` },
-      /keeps only 1 of its 3 members/,
-      true,
-    ],
-    ["another host directory", { db: pg("/old") }, { db: pg("/new") }, /mounts \/old.* of \/new/, true],
-    ["a renamed service and volume", { db: pg("old") }, { pg: pg("new") }, /shop_pg .*old.* of new/, true],
-    ["an unmounted volume", { db: pg("old") }, { db: "" }, /shop_db no longer mounts old/, true],
-    [
-      "a volume that only a sidecar keeps",
-      { db: pg("old"), dump: "volume=old:/a" },
-      { db: "", dump: "volume=old:/a" },
-      /mounts old/,
-      true,
-    ],
-    ["a removed service", { db: pg("old"), web: "" }, { web: "" }, /shop_db is removed.*mounts old/, false],
-  ])("is named for %s", async (_, before, after, pattern, isConfirmed) => {
-    await cluster.deploy(before);
-    const { Warnings, Confirmations = [] } = await cluster.deploy(after, { Prune: true });
-    expect([Warnings, Confirmations]).toEqual([[expect.stringMatching(pattern)], isConfirmed ? Warnings : []]);
-  });
-
-  test("is reported once when two new services share a database directory", async () => {
-    expect(await preview({ one: pg("data"), two: pg("data") })).toEqual([expect.stringContaining("can both write")]);
-  });
-});
 
 test.each<[string, StackFile, StackFile]>([
   ["a renamed routed service", { old: route("a") }, { new: route("a") }],
@@ -154,63 +35,6 @@ test.each<[string, StackFile, StackFile]>([
 ])("does not warn about %s, in either direction", async (_, before, after) => {
   await cluster.deploy(before);
   expect([(await cluster.deploy(after, { Prune: true })).Warnings, (await rollBack()).Warnings]).toEqual([[], []]);
-});
-
-describe("an older image", () => {
-  const db = (tag: number, mount = pg("data")): string => `image=db:${tag} ${mount}`;
-  const downgrade = [expect.stringMatching(/shop_db returns to the older image db:7, .* in data: if db:8 has/)];
-
-  test.each<[string, StackFile]>([
-    ["the same service", { db: db(8) }],
-    ["a renamed service", { pg: db(8) }],
-  ])("on the data of %s needs a confirmation, but the repeated upgrade does not", async (_, upgrade) => {
-    await cluster.deploy({ db: db(7) });
-    expect((await cluster.deploy(upgrade, { Prune: true })).Warnings).toEqual([]);
-    expect(await preview({ db: db(7) }, { Prune: true })).toEqual(downgrade);
-    const Notes = [expect.stringContaining(`--keep shop_${Object.keys(upgrade).join()} shop`)];
-    expect(await rollBack()).toMatchObject({ Warnings: [...downgrade, ...Notes], Confirmations: downgrade, Notes });
-    expect(await preview(upgrade, { Prune: true })).toEqual([]);
-  });
-
-  test("is recognized after its revision has left the history", async () => {
-    await cluster.deploy({ db: db(7), web: "" });
-    for (let tag = 2; tag < 13; tag += 1) await cluster.deploy({ db: db(8), web: `image=web:${tag}` });
-    expect(await preview({ db: db(7), web: "" })).toEqual(downgrade);
-  });
-
-  test.each([
-    ["uploads of a pushed image", "volume=data:/uploads", {}, 0],
-    ["a database directory of a pushed image", pg("data"), {}, 1],
-    ["any volume of an image that is cached from a registry", "volume=data:/uploads", { source: "app" }, 1],
-  ])("on %s gets a warning only if it may be a database", async (_, mount, origin, count) => {
-    const digests = ["1", "2"].map((digit) => `sha256:${digit.repeat(64)}`);
-    const specs = [];
-    for (const digest of digests) {
-      await cluster.deploy({ web: `image=app@${digest} ${mount}` });
-      specs.push(cluster.getService("web").spec);
-    }
-    const [before, service] = [createDraft(cluster.world.state), cluster.getService("web")];
-    const owners = [{ stack: "shop", tags: [], at: cluster.world.now, ...origin }];
-    const content = { mediaType: "", blobs: [], platforms: [], targets: [], holders: [] };
-    for (const id of digests) before.put("image", { id, meta: service.meta, owners, ...content });
-    const after = createDraft(before);
-    after.put("service", { ...service, spec: specs[0] ?? service.spec });
-    expect(listDowngrades(compareStates("shop", before, after))).toHaveLength(count);
-  });
-
-  test("is called safe unless the newer image has converted the data, when the update to that image has failed", async () => {
-    for (const tag of ["7", "missing"]) await cluster.deploy({ db: `image=db:${tag} ${pg("data")}` });
-    expect((await rollBack()).Warnings).toEqual([
-      expect.stringMatching(
-        /db:missing has failed, so the rollback is safe unless that image has converted the data.*logs shop_db$/,
-      ),
-    ]);
-  });
-
-  test("gets no warning without a writable volume", async () => {
-    for (const tag of [7, 8]) await cluster.deploy({ db: db(tag, "") });
-    expect((await rollBack()).Warnings).toEqual([]);
-  });
 });
 
 describe("manual change", () => {
@@ -235,6 +59,14 @@ describe("manual change", () => {
     expect((await rollBack()).Warnings).toEqual([expect.stringMatching(/replicas 3 → 1.*repeat it afterwards/)]);
   });
 
+  test("is only a note if it is a count, and nothing if it is a stop", async () => {
+    await cluster.deploy({ api: "", web: "" });
+    cluster.updateService("web", "replicas=3");
+    cluster.updateService("api", "skein.stopped=true");
+    const Notes = [expect.stringContaining("shop_web (replicas 3 → 1)")];
+    expect(await cluster.admin.deploy({ api: "", web: "" })).toMatchObject({ Warnings: Notes, Notes });
+  });
+
   test("is not the spec of a failed deploy", async () => {
     for (const web of ["", "image=web:bad replicas=2"]) await cluster.deploy({ web });
     expect(await preview({ web: "image=web:2" })).toEqual([]);
@@ -248,22 +80,6 @@ describe("manual change", () => {
     expect(await preview({ db: `image=db:3 ${pg("data")}`, web: "" })).toEqual([
       expect.stringContaining("service shop_db (env FIX)."),
     ]);
-  });
-
-  test("of a rotated secret gets one warning to confirm, whose advice also works for a rollback", async () => {
-    const file = (tag: number) => ({ api: "secret=shop_key", web: `image=web:${tag} secret=shop_key` });
-    for (const tag of [1, 2]) await cluster.deploy(file(tag), { Secrets: [cluster.admin.toFile("shop_key", "old")] });
-    const { Labels, ...rotated } = cluster.admin.toFile("shop_key.2", "new");
-    cluster.world.mustRun({
-      kind: "createSecret",
-      spec: { ...rotated, Labels: { ...Labels, "skein.version-of": "shop_key" } },
-    });
-    const id = [...cluster.world.state.secrets()].find(({ spec }) => spec.Name === rotated.Name)?.id;
-    for (const key of ["api", "web"]) cluster.updateService(key, `secret=${id}:${rotated.Name}`);
-    const Warnings = [
-      expect.stringMatching(/older content.*After a rollback, run: skein secret rotate --resume shop_key$/),
-    ];
-    expect(await rollBack({ To: 1 })).toMatchObject({ Warnings, Confirmations: Warnings });
   });
 
   test("of an autoscaled count stays until the file has another count", async () => {

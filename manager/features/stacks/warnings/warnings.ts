@@ -1,16 +1,15 @@
-import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
-import { describeRemovedMembers } from "../../../../model/service/members.ts";
+import { complete, flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
+import type { Loss } from "../../../../model/cluster/loss.ts";
 import { getLimitWarnings } from "../../../../model/service/unsupported-limits.ts";
 import type { Context } from "../../../control/context.ts";
+import { listLosses } from "../../../control/gate/losses.ts";
+import type { ServiceTransition } from "../../../control/gate/transition.ts";
 import { checkWithFeatures } from "../../../control/service/service.ts";
 import { createDraft } from "../../../store/draft.ts";
-import { listDowngrades } from "./images.ts";
 import { listLeftServices } from "./left-services.ts";
 import { listOverwrittenChanges } from "./manual-changes.ts";
-import { listRevertedSecrets } from "./secrets.ts";
 import { listLostSettings } from "./settings.ts";
-import type { ServiceTransition, Transition } from "./transition.ts";
-import { listAbandonedData } from "./volumes.ts";
+import type { Transition } from "./transition.ts";
 
 export interface TransitionWarnings {
   readonly warnings: readonly string[];
@@ -25,22 +24,22 @@ export interface TransitionWarnings {
  */
 export function* listWarnings(
   transition: Transition,
-  unlisted: readonly string[],
+  { unlisted, losses }: { readonly unlisted: readonly string[]; readonly losses: readonly Loss[] },
   context: Context,
-): Pausable<TransitionWarnings> {
-  const [data, reverted] = [listDataWarnings(transition), listRevertedSecrets(transition)];
+): Pausable<{ readonly warnings: readonly string[]; readonly notes: readonly string[] }> {
+  const overwritten = yield* listOverwrittenChanges(transition, losses);
   const warnings = [
-    ...data.warnings,
     ...(yield* listLostSettings(transition)),
-    ...reverted.map(({ warning }) => warning),
-    ...(yield* listOverwrittenChanges(transition, reverted)),
-    ...listLeftServices(transition, unlisted),
+    ...overwritten.flatMap(({ text, isNote }) => (isNote ? [] : text)),
     ...withoutMirrored(
       yield* flatMapPausably(transition.changed, (service) => checkFinalSpec(transition, service, context)),
     ),
   ];
-  // An old password that the database no longer accepts is an outage, although every task runs.
-  return { warnings, confirmations: [...data.confirmations, ...reverted.map(({ warning }) => warning)] };
+  const notes = [
+    ...overwritten.flatMap(({ text, isNote }) => (isNote ? text : [])),
+    ...listLeftServices(transition, unlisted),
+  ];
+  return { warnings, notes };
 }
 
 /**
@@ -63,18 +62,8 @@ export function listCostNotes(
 
 /** Returns the warnings about a switched or unmounted volume, an older image on newer data, and a lost majority. */
 export function listDataWarnings(transition: Transition): TransitionWarnings {
-  const [data, downgrades] = [listAbandonedData(transition), listDowngrades(transition)];
-  const lostMajorities = transition.changed.flatMap(
-    ({ before, after }) => (after && describeRemovedMembers(before?.spec, after.spec)) ?? [],
-  );
-  return {
-    warnings: [...data.map(({ warning }) => warning), ...downgrades, ...lostMajorities],
-    confirmations: [
-      ...data.flatMap(({ warning, isSwitch }) => (isSwitch ? [warning] : [])),
-      ...downgrades,
-      ...lostMajorities,
-    ],
-  };
+  const warnings = complete(listLosses(transition)).flatMap(({ Kind, Message }) => (Kind === "access" ? [] : Message));
+  return { warnings, confirmations: warnings };
 }
 
 /** Runs the checks of `service update` as if this service were the last one that the revision writes. */

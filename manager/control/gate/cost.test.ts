@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { assertPresent } from "../../../../base/assert.ts";
-import { TestLeader } from "../../../plan/scenario/leader.ts";
-import { serviceSpec } from "../../../plan/scenario/spec.ts";
-import { createDraft } from "../../../store/draft.ts";
+import { assertPresent } from "../../../base/assert.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
+import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { createDraft } from "../../store/draft.ts";
+import { listLostData } from "./data.ts";
 import { listDowngrades } from "./images.ts";
 import type { Transition } from "./transition.ts";
-import { listAbandonedData } from "./volumes.ts";
 
 /** Returns how often the check reads a mount of a service with this many volumes. */
 function countReads(check: (transition: Transition) => unknown, volumes: number): number {
@@ -29,6 +29,6 @@ function countReads(check: (transition: Transition) => unknown, volumes: number)
   return reads;
 }
 
-test.each([listDowngrades, listAbandonedData])("$name takes linear time in the number of volumes", (check) => {
+test.each([listDowngrades, listLostData])("$name takes linear time in the number of volumes", (check) => {
   expect(countReads(check, 200)).toBeLessThanOrEqual(11 * countReads(check, 20));
 });

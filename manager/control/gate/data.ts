@@ -1,23 +1,20 @@
-import { isDataMount } from "../../../../model/service/mount-kind.ts";
-import type { ConfiguredService } from "../../../../model/service/service.ts";
-import type { Mount } from "../../../../model/service/spec.ts";
-import { isDatabaseDirectory } from "../../../../model/volume/database.ts";
-import { formatVolumeName } from "../../../../model/volume/display-name.ts";
+import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
+import { getServingService } from "../../../model/release/hold.ts";
+import { isDataMount } from "../../../model/service/mount-kind.ts";
+import { omitIgnoredData } from "../../../model/service/outside-data.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { Mount } from "../../../model/service/spec.ts";
+import { getPostgresDirectory, isDatabaseDirectory } from "../../../model/volume/database.ts";
+import { formatVolumeName } from "../../../model/volume/display-name.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
-
-interface AbandonedData {
-  readonly warning: string;
-  /** Whether a service continues with other data, or with none. Otherwise, the service is removed. */
-  readonly isSwitch: boolean;
-}
 
 interface Use {
   readonly service: ServiceTransition;
   readonly mount: Mount;
 }
 
-/** Names the data that services stop using. The nodes' reports are ignored, because they lag behind the writes. */
-export function listAbandonedData({ services, changed }: Transition): readonly AbandonedData[] {
+/** Lists the data that services stop using. The nodes' reports are ignored, because they lag behind the writes. */
+export function listLostData({ services, changed }: Transition): readonly Loss[] {
   const written = new Set(services.flatMap(({ after }) => listDataMounts(after).map(getLocation)));
   const known = new Set(services.flatMap(({ before }) => listDataMounts(before).map(getLocation)));
   const added = changed.flatMap((service) => listAddedMounts(service).map((mount) => ({ service, mount })));
@@ -33,7 +30,7 @@ export function listAbandonedData({ services, changed }: Transition): readonly A
     const remaining = new Map(listMounts(after).map((mount) => [mount.Target, mount]));
     const kept = Map.groupBy(listMounts(after), getLocation);
     const [unrelated] = listAddedMounts(service);
-    return listDataMounts(before).flatMap((old): readonly AbandonedData[] => {
+    const describeLoss = (old: Mount): readonly string[] => {
       const [location, next] = [getLocation(old), remaining.get(old.Target)];
       const from = formatLocation(old, before);
       if (next !== undefined && isDataMount(next) && getLocation(next) !== location)
@@ -42,6 +39,10 @@ export function listAbandonedData({ services, changed }: Transition): readonly A
       const moved = findMovedMount(old, kept.get(location) ?? []);
       if (moved !== undefined && (old.Type !== "bind" || isDatabase))
         return [describeMove(from, old, { service, mount: moved })];
+      if (isDatabase && after !== undefined && kept.has(location) && getDataPath(before) !== getDataPath(after))
+        return [
+          `service ${name} gets another PGDATA, so PostgreSQL does not find its data in ${from}: restore the variable`,
+        ];
       // A backup job that also mounts a database's volume does not take the place of the database.
       const isStillUsed = kept.has(location) || (isDatabase ? addedLocations : written).has(location);
       // A writable bind mount is often only configuration, whose `:ro` is missing.
@@ -50,19 +51,31 @@ export function listAbandonedData({ services, changed }: Transition): readonly A
         after === undefined ? successorsByTarget.get(old.Target)?.[0] : unrelated && { service, mount: unrelated };
       if (successor !== undefined) return [describeSwitch(from, old, successor)];
       const subject = after === undefined ? `service ${name} is removed, and` : `service ${name}`;
-      const warning = `${subject} no longer mounts ${from}, whose data is neither copied nor deleted: to keep using that data, restore the mount`;
-      return [{ warning, isSwitch: after !== undefined }];
-    });
+      return [
+        `${subject} no longer mounts ${from}, whose data is neither copied nor deleted: to keep using that data, restore the mount`,
+      ];
+    };
+    // The mounts of an update that waits for its release command have no data yet.
+    return listValuableMounts(before && getServingService(before)).flatMap((old) =>
+      describeLoss(old).map(
+        (Message): Loss => ({
+          Kind: "data",
+          Name: toLossName("data", formatLocation(old, before)),
+          Service: name,
+          Message,
+        }),
+      ),
+    );
   });
 }
 
-function describeSwitch(from: string, old: Mount, { service: { name, after }, mount }: Use): AbandonedData {
+function describeSwitch(from: string, old: Mount, { service: { name, after }, mount }: Use): string {
   const to = formatLocation(mount, after);
   const fix = old.Type === "bind" ? "" : ` (in a compose file, set the volume's "name")`;
-  const warning =
+  return (
     `service ${name} no longer mounts ${from}, and starts on the empty or older data of ${to} at ${mount.Target}. ` +
-    `The current data stays in ${from}, and is not copied: to keep using that data, mount ${from} again${fix}`;
-  return { warning, isSwitch: true };
+    `The current data stays in ${from}, and is not copied: to keep using that data, mount ${from} again${fix}`
+  );
 }
 
 /** Returns one of the mounts that have the same data, if the previous path no longer has it. */
@@ -71,16 +84,27 @@ function findMovedMount(old: Mount, same: readonly Mount[]): Mount | undefined {
   return same.some((mount) => getPath(mount) === getPath(old)) ? undefined : same[0];
 }
 
-function describeMove(from: string, old: Mount, { service, mount }: Use): AbandonedData {
-  const warning =
+function describeMove(from: string, old: Mount, { service, mount }: Use): string {
+  return (
     `service ${service.name} mounts ${from} at ${mount.Target} instead of ${old.Target}. ` +
-    `If the service still uses ${old.Target}, it does not find its data, and its new writes may be lost: check the path`;
-  return { warning, isSwitch: true };
+    `If the service still uses ${old.Target}, it does not find its data, and its new writes may be lost: check the path`
+  );
 }
 
 function listAddedMounts({ before, after }: ServiceTransition): readonly Mount[] {
   const known = new Set(listDataMounts(before).map(getLocation));
   return listDataMounts(after).filter((mount) => !known.has(getLocation(mount)));
+}
+
+/** The label `skein.volume-ignore` marks a mount as disposable. */
+function listValuableMounts(service: ConfiguredService | undefined): readonly Mount[] {
+  if (service === undefined) return [];
+  const mounts = listDataMounts(service).map((mount) => ({ mount, path: mount.Target }));
+  return omitIgnoredData(mounts, service.spec).map(({ mount }) => mount);
+}
+
+function getDataPath({ spec }: ConfiguredService): string {
+  return (getPostgresDirectory(spec) ?? "PGDATA=/var/lib/postgresql/data").replace(/\/+$/, "");
 }
 
 function listDataMounts(service: ConfiguredService | undefined): readonly Mount[] {

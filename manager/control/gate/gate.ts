@@ -1,0 +1,24 @@
+import type { CommandEnvelope } from "../../../model/cluster/command.ts";
+import { everyLoss, type LabelHolder, type Loss, LossError, listAcceptedNames } from "../../../model/cluster/loss.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+
+/* The one place that refuses a harmful write. A rollback never comes here: it keeps the things that `listLosses` names. */
+
+export interface Acceptance extends Pick<CommandEnvelope, "accept"> {
+  readonly holder: LabelHolder;
+  /** The labels of the objects that the request writes or removes. */
+  readonly labels?: readonly Labels[];
+}
+
+/** Throws LossError unless every loss is accepted. Returns the warnings that report the accepted losses. */
+export function passGate(losses: readonly Loss[], acceptance: Acceptance): readonly string[] {
+  const unaccepted = listUnaccepted(losses, acceptance);
+  if (unaccepted.length > 0) throw new LossError(unaccepted, acceptance.holder);
+  return losses.map(({ Message }) => Message);
+}
+
+export function listUnaccepted(losses: readonly Loss[], { accept, labels = [] }: Acceptance): readonly Loss[] {
+  if (losses.length === 0 || accept === undefined || accept.includes(everyLoss)) return [];
+  const names = new Set([...accept, ...labels.flatMap(listAcceptedNames)]);
+  return losses.filter(({ Name }) => !names.has(Name));
+}

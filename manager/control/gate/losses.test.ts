@@ -1,0 +1,180 @@
+import { beforeEach, describe, expect, test } from "vitest";
+import { LossError } from "../../../model/cluster/loss.ts";
+import type { StackDeployRequest } from "../../../model/stack/api.ts";
+import { deployer, StackClient, type StackFile } from "../../features/stacks/test/client.ts";
+import { StackCluster } from "../../features/stacks/test/cluster.ts";
+
+let cluster: StackCluster;
+beforeEach(() => {
+  cluster = new StackCluster();
+});
+
+const route = (options = ""): string => `skein.http.host=a.test skein.http.port=80 ${options}`;
+const allow = (blocks: string): string => route(`skein.http.allow=${blocks}`);
+const pg = (volume: string, tag = "16"): string => `image=postgres:${tag} volume=${volume}:/var/lib/postgresql/data`;
+const members = "hostname=db-{{.Task.Slot}} volume=db-{{.Task.Slot}}:/data";
+const variables = (record: string): string => `label=compose.variables=${record}`;
+
+/** Deploys without --yes, and returns the names of the refused losses. A refusal must change nothing. */
+async function refuse(file: StackFile, options: StackDeployRequest = {}, accept = ""): Promise<readonly string[]> {
+  const client = new StackClient(cluster.world);
+  client.query = `accept=${accept}`;
+  const read = () => (["service", "secret", "stack"] as const).map((table) => [...cluster.world.state.all(table)]);
+  const before = read();
+  const { Losses = [] } = await client.deploy(file, { Prune: true, ...options, DryRun: true });
+  const error = await client.deploy(file, { Prune: true, ...options }).catch((thrown: unknown) => thrown);
+  if (!(error instanceof Error)) {
+    expect(Losses).toEqual([]);
+    await cluster.finish();
+    return [];
+  }
+  if (!(error instanceof LossError)) throw error;
+  expect([error.losses, read()]).toEqual([Losses, before]);
+  return error.losses.map(({ Name }) => Name);
+}
+
+test.each<[string, StackFile, StackFile, string]>([
+  ["another volume", { db: pg("old") }, { db: pg("new") }, "old"],
+  ["another volume at another path", { db: pg("old") }, { db: "volume=new:/pg" }, "old"],
+  ["a volume at another path", { db: "volume=old:/data" }, { db: "volume=old:/other" }, "old"],
+  ["another PGDATA", { db: `${pg("old")} env=PGDATA=/var/lib/postgresql/data/a` }, { db: pg("old") }, "old"],
+  [
+    "a name template that another service also has",
+    { db: "volume={{.Service.Name}}-{{.Task.Slot}}:/pg", etcd: "volume={{.Service.Name}}-{{.Task.Slot}}:/etcd" },
+    { db: "volume=new:/data", etcd: "volume={{.Service.Name}}-{{.Task.Slot}}:/etcd" },
+    "shop_db-1",
+  ],
+  ["a set that becomes one replica", { db: `replicas=3 ${members}` }, { db: "volume=new:/data" }, "db-{1..3}"],
+  ["another host directory", { db: pg("/old") }, { db: pg("/new") }, "/old"],
+  ["a renamed service and volume", { db: pg("old") }, { pg: pg("new") }, "old"],
+  ["an unmounted volume", { db: pg("old") }, { db: "" }, "old"],
+  [
+    "a volume that only a sidecar keeps",
+    { db: pg("old"), dump: "volume=old:/a" },
+    { db: "", dump: "volume=old:/a" },
+    "old",
+  ],
+  ["a pruned service with data", { db: pg("old"), web: "" }, { web: "" }, "old"],
+  ["a lost majority", { db: `replicas=3 ${members}` }, { db: `replicas=1 ${members}` }, "majority:shop_db"],
+  ["a lower version of a database", { db: pg("data", "16.2") }, { db: pg("data", "15-alpine") }, "image:postgres:16.2"],
+  ["a lower version under another name", { pg: pg("data") }, { db: pg("data", "9.6") }, "image:postgres:16"],
+  ["the end of a standby copy", { db: `${pg("data")} skein.standby=1h` }, { db: pg("data") }, "standby:data"],
+  ["a removed allow list", { web: allow("10.0.0.0/8") }, { web: route() }, "access:a.test+allow"],
+  [
+    "a wider allow list",
+    { web: allow("10.0.0.0/8") },
+    { web: allow("10.0.0.0/8,1.2.3.4") },
+    "access:a.test+allow+1.2.3.4",
+  ],
+  [
+    "a protected URL that moves to an open route",
+    { old: allow("10.0.0.0/8") },
+    { new: route() },
+    "access:a.test+allow",
+  ],
+  [
+    "a pruned protected path of a public site",
+    { web: route(), admin: `${allow("10.0.0.0/8")} skein.http.path=/admin` },
+    { web: route() },
+    "access:a.test/admin+allow",
+  ],
+  [
+    "a port that leaves loopback",
+    { web: "port=81:80 skein.publish-on=127.0.0.1" },
+    { web: "port=81:80" },
+    "access:shop_web+ports+all",
+  ],
+  ["an emptied environment variable", { web: "env=KEY=1" }, { web: "env=KEY=" }, "variable:KEY"],
+  [
+    "a variable that falls back to its default",
+    { web: `env=A=1 ${variables("KEY")}` },
+    { web: `env=A=2 ${variables("KEY:default")}` },
+    "variable:KEY",
+  ],
+  [
+    "a value that is replaced by an unset variable",
+    { web: "env=A=a:1" },
+    { web: `env=A=a: ${variables("KEY:blank")}` },
+    "variable:KEY",
+  ],
+])("refuses %s until that loss is accepted", async (_, before, after, name) => {
+  await cluster.deploy(before);
+  expect(await refuse(after, {}, "other")).toEqual([name]);
+  expect(await refuse(after, {}, encodeURIComponent(name))).toEqual([]);
+  expect(await refuse(after)).toEqual([]);
+});
+
+test.each<[string, StackFile, StackFile]>([
+  ["a newer database", { db: pg("data", "9.6") }, { db: pg("data", "16") }],
+  [
+    "an older application with uploads",
+    { web: "image=web:2 volume=files:/up" },
+    { web: "image=web:1 volume=files:/up" },
+  ],
+  ["a database that moves to another service", { a: "", b: pg("data") }, { a: pg("data"), b: "" }],
+  [
+    "a standby copy that moves with its volume",
+    { a: `${pg("data")} skein.standby=1h` },
+    { b: `${pg("data")} skein.standby=2h` },
+  ],
+  ["a dropped cache", { web: "volume=cache:/cache skein.volume-ignore=/cache" }, { web: "" }],
+  ["a pruned service without data", { web: "", old: "" }, { web: "" }],
+  ["a set that keeps its majority", { db: `replicas=3 ${members}` }, { db: `replicas=2 ${members}` }],
+  ["a stopped set", { db: `replicas=3 ${members}` }, { db: `replicas=0 ${members}` }],
+  ["a narrower allow list", { web: allow("10.0.0.0/8") }, { web: allow("10.1.0.0/16") }],
+  ["a protected URL that moves with its protection", { old: allow("10.0.0.0/8") }, { new: allow("10.0.0.0/8") }],
+  ["a protected site that is taken down", { web: allow("10.0.0.0/8") }, { web: "" }],
+  ["a port that is closed", { web: "port=81:80 skein.publish-on=127.0.0.1" }, { web: "" }],
+  ["a removed environment variable", { web: "env=KEY=1" }, { web: "" }],
+  ["a new optional variable", { web: "" }, { web: `env=A= ${variables("KEY:default")}` }],
+  ["a variable that stays unset", { web: variables("KEY:blank") }, { web: `env=A=1 ${variables("KEY:blank")}` }],
+  ["a new image for a service without a record", { web: "" }, { web: `image=web:2 ${variables("KEY:blank")}` }],
+  ["a variable whose default is its value", { web: variables("KEY") }, { web: variables("KEY:default") }],
+])("lets %s pass", async (_, before, after) => {
+  await cluster.deploy(before);
+  expect(await refuse(after)).toEqual([]);
+});
+
+test("refuses a set that starts without its majority after it was scaled to 0", async () => {
+  for (const count of [3, 0]) await cluster.deploy({ db: `replicas=${count} ${members}` });
+  expect(await refuse({ db: `replicas=1 ${members}` })).toEqual(["majority:shop_db"]);
+});
+
+test("accepts only the losses that the label names", async () => {
+  await cluster.deploy({ db: pg("old"), web: allow("10.0.0.0/8") });
+  expect(await refuse({ db: `${pg("new")} skein.accept=old,*`, web: route() })).toEqual(["access:a.test+allow"]);
+  expect(await refuse({ db: `${pg("new")} skein.accept=old`, web: allow("10.0.0.0/8") })).toEqual([]);
+  expect(await refuse({ db: `${pg("third")} skein.accept=old`, web: allow("10.0.0.0/8") })).toEqual(["new"]);
+});
+
+test("sends the losses to a user who is restricted to the stack", async () => {
+  const client = new StackClient(cluster.world, deployer);
+  await client.deploy({ db: pg("shop_old") });
+  client.query = "";
+  await expect(client.deploy({ db: pg("shop_new") })).rejects.toMatchObject({ losses: [{ Name: "shop_old" }] });
+});
+
+describe("a database image without a version", () => {
+  test("is older if the service has used it first, so the upgrade may be repeated", async () => {
+    for (const tag of ["blue", "green"]) expect(await refuse({ db: pg("data", tag) })).toEqual([]);
+    expect(await refuse({ db: pg("data", "blue") })).toEqual(["image:postgres:green"]);
+    await cluster.deploy({ db: pg("data", "blue") });
+    expect(await refuse({ db: pg("data", "green") })).toEqual([]);
+  });
+
+  test("may return if the newer image has failed to run", async () => {
+    for (const tag of ["blue", "missing"])
+      await cluster.deploy({ db: `${pg("data", tag)} onfail=pause` }, { Atomic: false });
+    expect(await refuse({ db: pg("data", "blue") })).toEqual([]);
+  });
+});
+
+describe("a secret", () => {
+  const file = { web: "secret=shop_key" };
+  const toSecrets = (content: string) => ({ Secrets: [cluster.admin.toFile("shop_key", content)] });
+
+  test("may get new content, but not earlier content", async () => {
+    for (const content of ["one", "two", "three"]) expect(await refuse(file, toSecrets(content))).toEqual([]);
+    for (const content of ["one", "two"]) expect(await refuse(file, toSecrets(content))).toEqual(["secret:shop_key.3"]);
+  });
+});

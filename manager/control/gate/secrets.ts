@@ -1,0 +1,43 @@
+import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
+import { listRouteReferences } from "../../../model/http/claims.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Secret } from "../../../model/service/secret.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { groupVersions } from "../../../model/stack/file-versions.ts";
+import { isSameContent } from "../secret-config.ts";
+import type { Transition } from "./transition.ts";
+
+/** Lists the secrets that get content back which a rotation has replaced. That content may be leaked or revoked. */
+export function listRevertedSecrets({ after: view, changed }: Transition): readonly Loss[] {
+  let families: ReadonlyMap<string, readonly Secret[]> | undefined;
+  return changed.flatMap(({ name, before, after }) => {
+    if (before === undefined || after === undefined) return [];
+    const [old, updated] = [listSecretNames(before.spec), listSecretNames(after.spec)];
+    const dropped = [...old].filter((secret) => !updated.has(secret));
+    if (dropped.length === 0 || updated.size === 0) return [];
+    families ??= indexFamilies([...view.all("secret")]);
+    return [...new Set(dropped.map((secret) => families?.get(secret) ?? []))].flatMap((versions): readonly Loss[] => {
+      const [used, next] = [old, updated].map((names) => versions.findLast(({ spec }) => names.has(spec.Name)));
+      if (used === undefined || next === undefined || isSameContent(used.spec, next.spec)) return [];
+      const older = versions.slice(0, versions.indexOf(used)).find(({ spec }) => isSameContent(spec, next.spec));
+      if (older === undefined) return [];
+      const Message = `service ${name} replaces secret ${used.spec.Name} with the older content of ${older.spec.Name}: to keep the rotation, deploy a file that reads the new content, or that defines the secret as { external: true, name: ${used.spec.Name} }`;
+      return [{ Kind: "secret", Name: toLossName("secret", used.spec.Name), Service: name, Message }];
+    });
+  });
+}
+
+/** Maps the name of each secret to all versions of that secret, oldest first. */
+function indexFamilies(secrets: readonly Secret[]): ReadonlyMap<string, readonly Secret[]> {
+  const families = [...groupVersions(secrets).values()];
+  return new Map(families.flatMap((versions) => versions.map(({ spec }) => [spec.Name, versions] as const)));
+}
+
+function listSecretNames(spec: ServiceSpec): ReadonlySet<string> {
+  return new Set([
+    ...(spec.TaskTemplate.ContainerSpec.Secrets ?? []).map(({ SecretName }) => SecretName),
+    ...listRouteReferences(getServiceSettings(spec).routes).flatMap(({ kind, name }) =>
+      kind === "secret" ? name : [],
+    ),
+  ]);
+}

@@ -1,0 +1,28 @@
+import type { Pausable } from "../../../../base/pausable.ts";
+import type { CommandEnvelope } from "../../../../model/cluster/command.ts";
+import type { Loss } from "../../../../model/cluster/loss.ts";
+import { listUnaccepted, passGate } from "../../../control/gate/gate.ts";
+import { listLosses } from "../../../control/gate/losses.ts";
+import type { Transition } from "../warnings/transition.ts";
+
+interface GateResult {
+  readonly losses: readonly Loss[];
+  /** Only a dry run gets past the gate with such losses. */
+  readonly unaccepted: readonly Loss[];
+}
+
+/** Checks a whole deploy, so that it is refused before its first step. Any service of the file may have the label. */
+export function* gateDeploy(
+  transition: Transition,
+  { accept, isDryRun }: Pick<CommandEnvelope, "accept"> & { readonly isDryRun?: boolean },
+): Pausable<GateResult> {
+  const isPreview = transition.before.stack(transition.stack)?.preview !== undefined;
+  // A preview's data is disposable, but its URLs are public.
+  const losses = (yield* listLosses(transition)).filter(
+    ({ Kind }) => !isPreview || Kind === "access" || Kind === "variable",
+  );
+  const labels = transition.services.flatMap(({ after }) => (after === undefined ? [] : [after.spec.Labels]));
+  const acceptance = { ...(accept && { accept }), holder: "service", labels } as const;
+  if (isDryRun !== true) passGate(losses, acceptance);
+  return { losses, unaccepted: listUnaccepted(losses, acceptance) };
+}
