@@ -3,7 +3,6 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { Clock, Random } from "../base/clock.ts";
 import { version } from "../base/version.ts";
-import { mapCapabilityFlags } from "../model/compat/capabilities.ts";
 import { buildMissingAddressLabel } from "../model/node/missing-address.ts";
 import { type NodeDescription, versionLabel } from "../model/node/node.ts";
 import type { Logger } from "../node/log.ts";
@@ -157,7 +156,6 @@ export async function describeNode(engine: Pick<Engine, "info">): Promise<NodeDe
   return {
     ...description,
     engineLabels,
-    ...mapCapabilityFlags(true),
     proxy: {},
     hasIpv6: kernelHasIpv6(),
   };

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { oldestPeerVersion } from "../base/supported-versions.ts";
 import { requireSupportedManagers } from "../node/compat/manager-version.ts";
 import { getStatePaths, readIdentity } from "../node/state/identity.ts";
-import { parseStateFile } from "../worker/compat/state-file.ts";
+import { parseStateFile } from "../worker/io/state/state-file.ts";
 
 /**
  * Throws PRECONDITION if this node was upgraded while another running manager is too old. The check passes only once for

@@ -1,4 +1,4 @@
-import { getAllowList } from "../model/compat/routes.ts";
+import { getAllowList } from "../model/http/assigned-route.ts";
 import { listHtpasswdLines } from "../model/http/file-content.ts";
 import type { Rejection } from "../model/http/node-status.ts";
 import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../model/http/proxy-items.ts";

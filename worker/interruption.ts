@@ -22,9 +22,8 @@ export function decideResume(item: TaskItem, leader: "present" | "pending" | "ab
   const { localRestart, spec } = item;
   if (localRestart === undefined || spec.RestartPolicy?.Condition === "none") return { do: "fail" };
   if (leader === "pending") return { do: "wait" };
-  // A failover, a move and a hold change the desired state, so only a replacement remains to be ruled out. A 0.3
-  // leader does not send `isReplaced`.
-  const { blockedBy, isReplaced = mayShareData(item) } = localRestart;
+  // A failover, a move and a hold change the desired state, so only a replacement remains to be ruled out.
+  const { blockedBy, isReplaced } = localRestart;
   if (leader === "present") return { do: isReplaced === "unchecked" ? "wait" : isReplaced ? "fail" : "resume" };
   return blockedBy === undefined
     ? { do: "resume" }
@@ -32,7 +31,8 @@ export function decideResume(item: TaskItem, leader: "present" | "pending" | "ab
 }
 
 /** Whether a replacement on another node could write to the same files. */
-export function mayShareData({ localRestart: { blockedBy } = {}, spec }: TaskItem): boolean {
+export function mayShareData({ localRestart, spec }: TaskItem): boolean {
+  const blockedBy = localRestart?.blockedBy;
   if (blockedBy === undefined || blockedBy === "fenced") return false;
   const { Mounts = [] } = spec.ContainerSpec;
   return blockedBy === "externalData" || Mounts.some((mount) => classifyMount(mount) === "external-data");

@@ -1,6 +1,5 @@
 import { findNoVoteProblem } from "../../base/voter-label.ts";
 import type { Node, Swarm } from "../../model/api/responses.ts";
-import { findNoVoteVersionProblem } from "../node/compat/no-vote.ts";
 import {
   chooseAddresses,
   controlPort,
@@ -96,12 +95,7 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
   if (nonVoter !== undefined) {
     const others = nodes.filter((node) => node.Spec.Role === "manager" && node !== findNode(nonVoter));
     const newManagers = newMachines.filter((machine) => machine !== nonVoter && isNewManager(machine));
-    const problem =
-      findNoVoteProblem(Math.max(others.length + newManagers.length, request.managerCount - 1)) ??
-      findNoVoteVersionProblem(
-        others,
-        [...catalog.values()].map(({ version }) => version),
-      );
+    const problem = findNoVoteProblem(Math.max(others.length + newManagers.length, request.managerCount - 1));
     if (problem !== undefined) problems.push(problem);
   }
 

@@ -1,4 +1,3 @@
-import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import { compareNatural } from "../../client/text/strings.ts";
 import type { Outage, ServiceOutage } from "../../model/api/responses.ts";
@@ -28,8 +27,6 @@ export const outage = command({
     // A drained node keeps serving routes.
     const query = values.drain === true ? { drain: "true" } : { dns: "true" };
     const impact = await api.get<Outage>(`/skein/v1/nodes/${reference}/outage`, query);
-    if (values.drain === true && impact.Drain !== true)
-      throw new CliError("the leader's version does not support --drain: upgrade the managers");
     printList(terminal, buildOutageListing(impact.Services), values);
     if (!impact.KeepsMajority) {
       terminal.warn(

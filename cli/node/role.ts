@@ -5,7 +5,6 @@ import { type Command, type Context, command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";
 import { changeNode } from "./change.ts";
-import { findNoVoteVersionProblem } from "./compat/no-vote.ts";
 import { warnAboutTwoManagers } from "./two-managers.ts";
 
 export const promote: Command = command({
@@ -47,7 +46,7 @@ async function promoteWithoutVote(context: Context, names: readonly string[]): P
     const others = (await api.get<readonly Node[]>("/nodes")).filter(
       (node) => node.ID !== ID && node.Spec.Role === "manager",
     );
-    const problem = findNoVoteProblem(others.length) ?? findNoVoteVersionProblem(others);
+    const problem = findNoVoteProblem(others.length);
     if (problem !== undefined) throw new CliError(problem);
     await changeNode(api, ID, (spec) => ({
       ...spec,

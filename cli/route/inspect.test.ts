@@ -18,7 +18,7 @@ function putNode(proxy: object): void {
   const node = sample.node("n1", "w1");
   endpoint.manager.put("node", {
     ...node,
-    ...(node.description && { description: { ...node.description, hasRouteOptions: true, proxy } }),
+    ...(node.description && { description: { ...node.description, proxy } }),
   });
 }
 

@@ -1,5 +1,3 @@
-import { ApiError } from "../../client/api/api.ts";
-import { CliError } from "../../client/error.ts";
 import { deployStack } from "../../client/stack/deploy-stack.ts";
 import { prepareDeployment } from "../../client/stack/prepare.ts";
 import { findPreview, formatTimeLeft, getPreviewPath, waitForRemoval } from "../../client/stack/previews.ts";
@@ -13,14 +11,7 @@ import type { Context } from "../command.ts";
 /** Gives the caller access to the preview's images before the first deploy. */
 export async function reservePreview(context: Context, stack: string, options: PreviewOptions): Promise<void> {
   await waitForRemoval(context, stack);
-  try {
-    await context.api.post(getPreviewPath(stack), { body: options });
-  } catch (error) {
-    // Older managers would ignore the request's preview settings, and deploy an ordinary stack.
-    if (error instanceof ApiError && error.status === 404)
-      throw new CliError("--preview requires Skein 0.4: upgrade the managers");
-    throw error;
-  }
+  await context.api.post(getPreviewPath(stack), { body: options });
 }
 
 export async function deployPreview(context: Context, request: StackRequest): Promise<number> {

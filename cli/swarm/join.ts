@@ -1,5 +1,5 @@
 import { CliError } from "../../client/error.ts";
-import type { Info, Node } from "../../model/api/responses.ts";
+import type { Info } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { readPassword } from "../read-password.ts";
@@ -47,13 +47,6 @@ export const join = command({
     });
     const info = await api.get<Info>("/info");
     terminal.print(`This node joined a swarm as a ${info.Swarm.ControlAvailable ? "manager" : "worker"}.\n`);
-    if (values["no-vote"] !== true) return 0;
-    // An older manager or daemon ignores the field.
-    const node = info.Swarm.ControlAvailable ? await api.get<Node>(`/nodes/${info.Swarm.NodeID}`) : undefined;
-    if (node?.ManagerStatus?.NonVoter !== true)
-      throw new CliError(
-        "--no-vote had no effect: upgrade all nodes to Skein 0.4, and run `skein node promote --no-vote NODE`",
-      );
     return 0;
   },
 });

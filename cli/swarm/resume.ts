@@ -1,4 +1,3 @@
-import { ignoreNotFound } from "../../client/api/api.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
 import { command } from "../command.ts";
@@ -25,9 +24,8 @@ export const resume = command({
   arguments: { min: 0, max: 0 },
   run: async (context, { yes }) => {
     const { api, terminal } = context;
-    // A 0.3 manager lacks this route, and replaces no managers.
-    const probe = await ignoreNotFound(api.get<ManagerProbe>("/skein/v1/managers"));
-    const running = (probe?.Originals ?? []).filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
+    const probe = await api.get<ManagerProbe>("/skein/v1/managers");
+    const running = probe.Originals.filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
     if (running.length > 0) {
       const text = `the original cluster is still running at ${running.join(", ")}. Its managers will stop their tasks, and join this cluster`;
       terminal.warn(`Warning: ${escapeLine(text)}.\n`);

@@ -2,7 +2,6 @@ import { omit } from "../../base/collections.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { withFinishedLabel } from "../../model/service/finished-tasks.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
-import { inferAppliedStep } from "./compat/scaling-step.ts";
 import {
   getConstraints,
   hasPerSlotVolume,
@@ -201,4 +200,12 @@ export function removeScalingStep(current: ServiceSpec, record: ServiceRecord): 
 
 function withReplicas(spec: ServiceSpec, Replicas: number): ServiceSpec {
   return spec.Mode.Replicated === undefined ? spec : { ...spec, Mode: { Replicated: { Replicas } } };
+}
+
+/** Derives the step from a temporary spec whose label is missing or damaged. */
+function inferAppliedStep(current: ServiceSpec, original: ServiceSpec): AppliedStep {
+  const constraints = getConstraints(current).filter(
+    (constraint) => constraint.startsWith("node.id!=") && !getConstraints(original).includes(constraint),
+  );
+  return { replicas: current.Mode.Replicated?.Replicas || (original.Mode.Replicated?.Replicas ?? 0), constraints };
 }

@@ -1,5 +1,4 @@
 import type { PendingProxy } from "../../model/api/route-responses.ts";
-import { ignoreNotFound } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
@@ -18,10 +17,9 @@ export async function waitForProxies(
   let hosts = "";
   const poll = async (): Promise<Progress<readonly PendingProxy[]>> => {
     const query = { filters: encodeFilters([], filters) };
-    // Older managers cannot check the proxies.
-    const proxies = await ignoreNotFound(context.api.get<readonly PendingProxy[]>("/skein/v1/routes/pending", query));
-    const updating = proxies?.filter(({ Error: error }) => error === undefined) ?? [];
-    if (updating.length === 0) return { done: { result: proxies ?? [] } };
+    const proxies = await context.api.get<readonly PendingProxy[]>("/skein/v1/routes/pending", query);
+    const updating = proxies.filter(({ Error: error }) => error === undefined);
+    if (updating.length === 0) return { done: { result: proxies } };
     hosts = escapeLine(updating.map(({ Hostname }) => Hostname).join(", "));
     return { lines: ["Waiting for the proxies to apply the routes"] };
   };

@@ -7,7 +7,6 @@ import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Progress, type WaitTimer, waitFor } from "../wait.ts";
-import { CrashLoopDetector } from "./compat/crash-loop.ts";
 import { type Convergence, computeConvergence, isStopped, type WaitTarget } from "./convergence.ts";
 import { FailureReporter } from "./failure-reporter.ts";
 import { listServicesLoadingUsers, withLoadingUsers } from "./loading-users.ts";
@@ -82,7 +81,6 @@ function watchServices(
   const { terminal } = context;
   const timeoutMs = getTimeoutMs(options);
   const statusTimesById = new Map(targets.map(({ id }) => [id, { settledAt: 0, failedAt: 0 }]));
-  let crashLoops = new CrashLoopDetector();
   let fetchViews = createPoller(context, targets, timeoutMs);
   let last: PollResult = { views: [], states: [] };
   const poll = async (timer: WaitTimer): Promise<Progress<PollResult>> => {
@@ -91,13 +89,12 @@ function watchServices(
       // The state of the services is unknown during the outage, so reset their timers. Also start a new progress
       // display below the outage warning.
       for (const clock of statusTimesById.values()) Object.assign(clock, { settledAt: 0, failedAt: 0 });
-      crashLoops = new CrashLoopDetector();
       last = { ...last, outage: views };
       return { hasPrinted: true };
     }
     const now = context.now();
     // An explicit timeout means that the user is prepared to wait for that long.
-    const crashingNames = options.timeout === undefined ? listCrashLoops(views, crashLoops, now) : [];
+    const crashingNames = options.timeout === undefined ? listCrashLoops(views) : [];
     const states = views.map((view, index) =>
       crashingNames.includes(view.name)
         ? "crashing"
@@ -136,8 +133,7 @@ function watchServices(
   });
 }
 
-function listCrashLoops(views: readonly Convergence[], detector: CrashLoopDetector, now: number): readonly string[] {
-  if (views.every(({ rollout }) => rollout === undefined)) return detector.update(views, now);
+function listCrashLoops(views: readonly Convergence[]): readonly string[] {
   return views
     .filter(({ rollout, status }) => rollout?.State === "crash-loop" && status.kind === "working")
     .map(({ name }) => name);

@@ -22,7 +22,7 @@ export async function exportRevision(api: Api, stack: string, number: number): P
 export async function exportRunningStack(api: Api, stack: string): Promise<string> {
   const specs = (await listStackServices(api, stack)).map(getServingSpec);
   if (specs.length === 0) throw new CliError(`nothing found in stack: ${stack}`);
-  // Docker Swarm and older managers have no stored specs.
+  // Docker Swarm has no stored specs.
   const latest = (await ignoreNotFound(listRevisions(api, stack)))?.at(-1);
   const stored = latest && (await ignoreNotFound(fetchSpecs(api, stack, latest.Number)));
   const storedByName = new Map(stored?.Services.map((service) => [service.Spec.Name, service]));

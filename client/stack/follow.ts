@@ -164,7 +164,7 @@ async function reportFailure(
   watcher: RevisionWatcher,
   revision: StackRevisionDetails,
 ): Promise<number> {
-  const { api, terminal } = context;
+  const { terminal } = context;
   const { stack, options } = subject;
   const { RolledBackBy, State, Warnings } = revision;
   await printFailureCause(context, stack, watcher, revision);
@@ -187,6 +187,6 @@ async function reportFailure(
     return 1;
   }
   terminal.warn(await formatResult(context, subject, revision));
-  if (State === "failed") terminal.warn(await describeRecovery(api, stack, revision));
+  if (State === "failed") terminal.warn(describeRecovery(stack, revision));
   return 1;
 }

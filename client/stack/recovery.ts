@@ -1,10 +1,8 @@
 import { describeDownNodes } from "../../base/down-nodes.ts";
 import { formatRollbackCommand } from "../../base/kept-services.ts";
 import type { StackRecovery, StackRevisionDetails } from "../../model/stack/api.ts";
-import type { Api } from "../api/api.ts";
 import { describePromotion } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";
-import { listRevisions } from "./revisions.ts";
 
 /* The advice after a paused or failed revision. The managers choose the rollback, so that it does not harm a database. */
 
@@ -18,8 +16,8 @@ export function describeCanaryPause(stack: string, { Services, Recovery }: Stack
 }
 
 /** Returns the command that leads from a failed revision to a working stack. */
-export async function describeRecovery(api: Api, stack: string, revision: StackRevisionDetails): Promise<string> {
-  const recovery = revision.Recovery ?? (await findLegacyRecovery(api, stack, revision));
+export function describeRecovery(stack: string, revision: StackRevisionDetails): string {
+  const recovery = revision.Recovery;
   if (recovery === undefined) return "";
   const { To, Keep, IsRepeat } = recovery;
   const nodes = IsRepeat === true ? revision.Failure?.DownNodes : undefined;
@@ -39,15 +37,4 @@ export async function describeRecovery(api: Api, stack: string, revision: StackR
 function explainKeep({ To, Keep }: StackRecovery): string {
   const text = `The image or volume of ${Keep.join(", ")} in revision ${To} may not work with the current data, so --keep selects the newer version.`;
   return Keep.length === 0 ? "" : `${escapeLine(text)}\n`;
-}
-
-/** Managers before 0.4 advise no rollback, and do not report `Running` either. */
-async function findLegacyRecovery(
-  api: Api,
-  stack: string,
-  revision: StackRevisionDetails,
-): Promise<StackRecovery | undefined> {
-  if (revision.Running !== undefined || revision.Kind === "rollback") return undefined;
-  const target = (await listRevisions(api, stack)).find(({ IsRollbackTarget }) => IsRollbackTarget);
-  return target && { To: target.Number, Keep: [] };
 }

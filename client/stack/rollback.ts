@@ -1,11 +1,10 @@
 import type { StackRollbackRequest } from "../../model/stack/api.ts";
 import type { ClientContext } from "../context.ts";
-import { CliError } from "../error.ts";
 import { type StackChange, toStackChanges } from "./changes.ts";
 import { followRevision } from "./follow.ts";
 import { type RevisionOptions, toRevisionFields } from "./request.ts";
 import { previewReviewed, type Review, type Submission, submitReviewed } from "./review.ts";
-import { listRevisions, postRevision } from "./revisions.ts";
+import { postRevision } from "./revisions.ts";
 import { listStackServices } from "./services.ts";
 
 interface RollbackRequest extends Review {
@@ -54,11 +53,6 @@ function createSender(
 ): (isDryRun: boolean) => Promise<Submission> {
   let target = to;
   return async (DryRun) => {
-    // Managers before 0.4 would ignore the field, and roll the service back. They do not report `Running`.
-    if (keep.length > 0 && (await listRevisions(context.api, stack)).some(({ Running }) => Running === undefined))
-      throw new CliError(
-        "--keep requires Skein 0.4 on the managers: upgrade them, or deploy a file with the wanted versions",
-      );
     const body: StackRollbackRequest = {
       ...toRevisionFields(options),
       DryRun,

@@ -15,10 +15,10 @@ import { DeniedRequestRecorder, deniedRequestsRoute } from "./authz/denied-reque
 import type { ClusterAccess, ForwardedRequest, ForwardedResponse, NodeBackend } from "./backend.ts";
 import { type ApiLog, type ApiResponse, bufferResponse, type Call, type ClusterRoute } from "./call.ts";
 import { localBackupRoutes } from "./cluster-backup/routes.ts";
-import { decodeForwardedCall, encodeForwardedCall } from "./compat/forwarded-call.ts";
 import { doctorRoutes } from "./doctor/route.ts";
 import { createEngine } from "./engine/engine.ts";
 import { EngineRouter } from "./engine/router.ts";
+import { decodeForwardedCall, encodeForwardedCall } from "./forwarding/forwarded-call.ts";
 import { hasIdempotencyKey, isIdempotent, isRead, withIdempotency } from "./forwarding/idempotency.ts";
 import { writeOnPresumedLeader } from "./forwarding/presumed-leader.ts";
 import { prepareJson } from "./http/body.ts";

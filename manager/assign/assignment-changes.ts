@@ -1,12 +1,11 @@
 import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
-import { getPathMtu } from "../../model/compat/nodes.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { containerNameLabel } from "../../model/labels/stack.ts";
 import { logArchiveSizeLabel } from "../../model/logs/archive.ts";
-import { isDownOrLocked, type Node } from "../../model/node/node.ts";
+import { getPathMtu, isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";

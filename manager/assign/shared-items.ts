@@ -1,13 +1,12 @@
 import type { NetworkId } from "../../base/id.ts";
 import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { getPathMtu } from "../../model/compat/nodes.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getExtraSubnets } from "../../model/network/addressing.ts";
 import { isHostOrNoneNetwork } from "../../model/network/local.ts";
 import type { Network } from "../../model/network/network.ts";
-import { isDownOrLocked, type Node } from "../../model/node/node.ts";
+import { getPathMtu, isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { listContainerAliases } from "../../model/service/container-name.ts";

@@ -1,8 +1,8 @@
 import type { NodeId } from "../../base/id.ts";
-import { tolerateInvalidSpec } from "../../model/compat/services.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { containerNameLabel } from "../../model/labels/stack.ts";
 import { getServingService } from "../../model/release/hold.ts";
+import { tolerateInvalidSpec } from "../../model/service/invalid-spec.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { SelfItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";

@@ -2,7 +2,6 @@ import { sum } from "../../base/collections.ts";
 import { invalid, precondition } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command } from "../../model/cluster/command.ts";
-import { newlyExceedsLimit } from "../../model/compat/services.ts";
 import { parseAutoscale } from "../../model/labels/features/autoscaling.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
@@ -149,4 +148,9 @@ function tooLargeError(subject: string, bytes: number, maxBytes: number, fix?: s
   return invalid(
     `${subject} exceeds the limit of ${maxBytes} bytes (${bytes} bytes)${fix === undefined ? "" : `: ${fix}`}`,
   );
+}
+
+/** A limit may be newer than a stored object. Such an object can still be changed, for example scaled down or drained. */
+function newlyExceedsLimit(maxBytes: number, bytes: number, storedBytes: number): boolean {
+  return bytes > maxBytes && storedBytes <= maxBytes;
 }

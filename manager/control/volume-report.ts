@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import {
+  getVolumeStoreId,
   isAnonymousVolumeName,
   maxVolumesPerNode,
   type ReportedVolume,
@@ -8,7 +9,6 @@ import {
   type VolumeInventory,
   volumeId,
 } from "../../model/cluster/volume.ts";
-import { getVolumeStoreId } from "../../model/compat/nodes.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isLeftover } from "../../model/operation/staging.ts";

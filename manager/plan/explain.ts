@@ -1,8 +1,6 @@
 import { getErrorMessage } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { findSchemaViolation } from "../../model/compat/node-schema.ts";
-import { getQuarantineReason } from "../../model/compat/tasks.ts";
 import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { NodePlacementResult } from "../../model/node/fit.ts";
@@ -16,11 +14,13 @@ import { Host } from "../../scheduler/host.ts";
 import { findTolerance } from "../../scheduler/last-resort.ts";
 import { buildRequirements } from "../../scheduler/place.ts";
 import { staysDuringDrain } from "../volume/move-checks.ts";
+import { findSchemaViolation } from "./fault/node-schema.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
 import type { CapacityHold } from "./index/held-capacity.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
 import { listFailoverHolds } from "./place/failover-capacity.ts";
 import { describeVolumeNode, getSlotsAwaitingVolumeNode, getVolumeWaitReasons } from "./place/volume-affinity.ts";
+import { getQuarantineReason } from "./quarantine/reason.ts";
 import { buildGroup } from "./reconcile/rebalance.ts";
 
 /**

@@ -1,7 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { getMaximum, omit } from "../../base/collections.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { compareSpecsSafely } from "../../model/compat/services.ts";
 import { listExposedRoutes } from "../../model/http/kept-access.ts";
 import { omitClaims } from "../../model/http/omit-claims.ts";
 import { isHttpLabel } from "../../model/http/route.ts";
@@ -9,6 +8,7 @@ import { isStopped, withStoppedLabel } from "../../model/labels/stopped.ts";
 import { isHeld, isReplica, withTaskFieldsFrom } from "../../model/release/hold.ts";
 import { producesSameTasks } from "../../model/service/canonical-spec.ts";
 import { getStableAt } from "../../model/service/crash-loop.ts";
+import { compareSpecsSafely } from "../../model/service/invalid-spec.ts";
 import { describeKeptSettings, type KeptSetting, keepSettings } from "../../model/service/kept-settings.ts";
 import { listRevisions } from "../../model/service/revision.ts";
 import type { ConfiguredService } from "../../model/service/service.ts";

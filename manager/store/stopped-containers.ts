@@ -1,6 +1,5 @@
 import type { NetworkId } from "../../base/id.ts";
-import { canReattach } from "../../model/compat/standalone.ts";
-import { isStoppedContainer } from "../../model/task/standalone.ts";
+import { isStoppedContainer, requestOption } from "../../model/task/standalone.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "./draft.ts";
 
@@ -40,4 +39,9 @@ export function releaseAddress(draft: Draft, networkId: NetworkId, excludedTask?
   );
   if (oldest !== undefined) releaseContainer(draft, oldest);
   return oldest !== undefined;
+}
+
+/** Without this option, `docker start` cannot restore the container's aliases and static addresses. */
+function canReattach(task: Task): boolean {
+  return (task.spec.Networks ?? []).every(({ DriverOpts }) => DriverOpts?.[requestOption] !== undefined);
 }

@@ -1,7 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
-import { getVolumeStoreId } from "../../model/compat/nodes.ts";
+import { getVolumeStoreId, isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";

@@ -1,6 +1,6 @@
 import type { Service } from "./responses.ts";
 
-/** An entry of `GET /services?rollout=true`, which is a Skein extension. Version 0.3 ignores the parameter. */
+/** An entry of `GET /services?rollout=true`, which is a Skein extension. */
 export interface ServiceWithRollout extends Service {
   readonly RolloutStatus?: RolloutStatus;
 }

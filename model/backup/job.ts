@@ -268,8 +268,6 @@ export interface JobReport {
   readonly repositoryWarning?: string;
   /** Describes the directory target in which the backup was stored. */
   readonly directory?: DirectoryInfo;
-  /** Confirms that a verification did not read the node's cache. Leaders up to 0.3 warn if it is absent. */
-  readonly isUncached?: boolean;
   /** Whether the check of the whole repository has passed. */
   readonly isIntact?: boolean;
 }

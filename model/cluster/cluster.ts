@@ -81,7 +81,7 @@ export interface DerivedToken {
   readonly id: string;
   readonly role: keyof Cluster["joinTokens"];
   readonly labels: Labels;
-  /** Set if the token expires. Absent in tokens from version 0.3. */
+  /** Set if the token expires. */
   readonly createdAt?: Instant;
   readonly expiresAt?: Instant;
 }

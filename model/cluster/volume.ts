@@ -1,5 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
+import type { Node } from "../node/node.ts";
 import type { VolumeMark } from "../volume/mark.ts";
 import type { VolumeIds } from "../volume/volume-ids.ts";
 import type { Meta } from "./meta.ts";
@@ -159,4 +160,9 @@ export interface VolumeUsage {
   readonly bytes?: number;
   /** The names of the containers that mount the volume, if requested. */
   readonly containers?: readonly string[];
+}
+
+/** Returns undefined if the node has never reported its volumes. */
+export function getVolumeStoreId(node: Node | undefined): string | undefined {
+  return node?.description?.engineLabels?.[volumeStoreLabel];
 }

@@ -1,6 +1,6 @@
 import type { Labels } from "../cluster/meta.ts";
-import { getAutomaticRollback } from "../compat/services.ts";
 import type { Service } from "../service/service.ts";
+import { getAutomaticRollback } from "../service/update-failure.ts";
 import { accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes, routeKeys } from "./route.ts";
 import { RouteIndex } from "./route-index.ts";
 import {

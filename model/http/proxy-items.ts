@@ -12,8 +12,7 @@ export type ProxyItem = RoutesItem | ProxyFileItem | ProxySettingsItem;
 export interface RoutesItem {
   readonly kind: "routes";
   readonly serviceId: ServiceId;
-  /** Absent in assignments that 0.1 stored. */
-  readonly serviceName?: string;
+  readonly serviceName: string;
   /**
    * The creation time of the service. If two services have the same hostname during a deploy, the older service
    * receives the traffic.

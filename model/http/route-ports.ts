@@ -1,6 +1,5 @@
 import { omit } from "../../base/collections.ts";
 import type { View } from "../cluster/view.ts";
-import { inferRoutePorts } from "../compat/services.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { canaryLabels } from "../release/canary.ts";
 import { getRequestedService, isCanaryPhase, isHeld } from "../release/hold.ts";
@@ -11,7 +10,7 @@ import { isReady, selectBackends } from "../task/backends.ts";
 import type { ClosedPorts } from "../task/closed-ports.ts";
 import { isCommand } from "../task/role.ts";
 import { isLive, isTerminal, type Task } from "../task/task.ts";
-import type { HttpRoute } from "./route.ts";
+import { type HttpRoute, parseStoredRoutes } from "./route.ts";
 import { findServingRoute, isLessRestricted } from "./serving-route.ts";
 
 type RoutePort = Pick<HttpRoute, "name" | "port">;
@@ -160,7 +159,7 @@ function getOwnRoutes(service: Service, task: TaskVersion): readonly RoutePort[]
   const { spec, specVersion, olderRoutePorts } = getRequestedService(service);
   if (task.specVersion === specVersion || canStay(task.spec, spec.TaskTemplate)) return getServiceSettings(spec).routes;
   const stored = olderRoutePorts?.find((older) => older.specVersion === task.specVersion);
-  return stored?.routes ?? inferRoutePorts(service, task);
+  return stored?.routes ?? parseStoredRoutes(task.serviceLabels);
 }
 
 function listTaskPorts(service: Service, task: Task): readonly number[] {

@@ -34,11 +34,8 @@ export interface ProbeStep {
   readonly managers: readonly (Destination & { readonly id: string })[];
   /** The destination for the egress check. Defaults to the node's nameservers. */
   readonly egress?: Destination;
-  /**
-   * Set if the leader accepts `neighbourTable` results.
-   */
+  /** Workers of the previous version run these two probes only on request. */
   readonly neighbourTables?: true;
-  /** Set if the leader accepts `conntrackTable` results. */
   readonly conntrackTable?: true;
 }
 

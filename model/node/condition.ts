@@ -68,7 +68,7 @@ const noConditions: readonly NodeCondition[] = [];
 export function getConditions(node: Node): readonly NodeCondition[] {
   const stored =
     node.conditions?.filter(({ kind, state }) => state !== "pending" && Object.hasOwn(rules, kind)) ?? noConditions;
-  // A full disk is derived when it is read, because leaders, including those of 0.3, do not store it as a condition.
+  // A full disk is derived when it is read, because leaders do not store it as a condition.
   const detail = describeFullDisk(node);
   if (detail === undefined) return stored;
   return [{ kind: "disk-full", since: node.meta.updatedAt, detail, state: "active" }, ...stored];

@@ -1,13 +1,8 @@
 import type { NodeId } from "../../base/id.ts";
-import { asArray } from "../../base/json.ts";
 import type { View } from "../cluster/view.ts";
 import type { Node } from "./node.ts";
 
-/*
- * Safe accessors for the details that a node reports (`NodeDescription`). Version 0.1 stored them without
- * validation, so a field may have the wrong type. Such a field is treated as missing.
- */
-
+/** Tolerates a corrupt row, because messages about a quarantined node name it. */
 export function getHostname({ description }: Pick<Node, "description">): string {
   const hostname: unknown = description?.hostname;
   return typeof hostname === "string" ? hostname : "";
@@ -15,12 +10,12 @@ export function getHostname({ description }: Pick<Node, "description">): string 
 
 /** Returns the subnets of the node's host. The caller must validate them. */
 export function getHostSubnets({ description }: Node): readonly string[] {
-  return asArray(description?.networks).filter((network) => typeof network === "string");
+  return description?.networks ?? [];
 }
 
 /** Returns whether the node is up and a host process is listening on the TCP port. */
 export function isListening({ status, description }: Node, port: number): boolean {
-  return status?.state === "ready" && asArray(description?.listening).includes(port);
+  return status?.state === "ready" && description?.listening?.includes(port) === true;
 }
 
 /** Returns the node's hostname, or its ID if it has no hostname. */

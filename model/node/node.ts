@@ -1,7 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
-import type { CapabilityFlag } from "../compat/capabilities.ts";
 import type { ProxyHealth } from "../http/node-status.ts";
 import type { NodeEncryption } from "../network/encryption.ts";
 import type { GenericResource } from "../service/spec.ts";
@@ -116,7 +115,7 @@ export interface NodeStatus {
 }
 
 /** The details that a node reports about itself. */
-export interface NodeDescription extends Partial<Readonly<Record<CapabilityFlag, boolean>>> {
+export interface NodeDescription {
   readonly hostname: string;
   readonly architecture: string;
   readonly os: string;
@@ -133,19 +132,14 @@ export interface NodeDescription extends Partial<Readonly<Record<CapabilityFlag,
    * address.
    */
   readonly networks?: readonly string[];
-  /**
-   * The minimum of the node's interface MTU and its path MTUs to the other nodes. Absent in rows that 0.1
-   * stored.
-   */
+  /** The minimum of the node's interface MTU and its path MTUs to the other nodes. */
   readonly pathMtu?: number;
   /**
    * The host's local IPv4 address. Set if the host is behind 1:1 NAT, in which case none of its interfaces has the data
    * path address.
    */
   readonly localAddress?: string;
-  /**
-   * The result of the node's reachability probes over the routing mesh. Absent in rows that 0.1 stored.
-   */
+  /** The result of the node's reachability probes over the routing mesh. */
   readonly meshReach?: MeshReachability;
   /** The data directories (of the Docker Engine or skeind) whose disk is nearly full. */
   readonly fullDisks?: readonly string[];
@@ -164,19 +158,13 @@ export interface NodeDescription extends Partial<Readonly<Record<CapabilityFlag,
   readonly isLowOnMemory?: boolean;
   /** The resource settings that the kernel cannot enforce: see unsupported-limits.ts. */
   readonly unsupportedLimits?: readonly string[];
-  /** Whether the kernel supports IPv6. Absent in versions that support only one subnet per network. */
+  /** Whether the kernel supports IPv6. */
   readonly hasIpv6?: boolean;
-  /** Absent in versions without encrypted networks. */
   readonly encryption?: NodeEncryption;
   /** Taken from the node's certificate, and used for the TLS status in `node ls`. */
   readonly tls?: TlsDescription;
-  /**
-   * The health of the node's HTTP proxy. Empty if the proxy is healthy or not needed. Absent in versions that do not
-   * support HTTP routes.
-   */
+  /** The health of the node's HTTP proxy. Empty if the proxy is healthy or not needed. */
   readonly proxy?: ProxyHealth;
-  /** Set by versions that can store and pull the images of the cluster's image store. */
-  readonly hasImageStore?: boolean;
 }
 
 /** The initial `pathMtu` value. A node reports this value until it has measured a lower MTU. */
@@ -204,4 +192,9 @@ export interface CertificateRecord {
 
 export function isOrWillBeManager({ spec, manager }: Node): boolean {
   return spec.Role === "manager" || manager !== undefined;
+}
+
+/** Returns `maxPathMtu` for a node that has not measured its path MTU, so that such a node does not lower the MTU. */
+export function getPathMtu({ description }: Pick<Node, "description">): number {
+  return description?.pathMtu ?? maxPathMtu;
 }

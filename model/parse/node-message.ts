@@ -3,7 +3,6 @@ import { isHostAddress, isIpv4, isIpv4Block } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
 import { toPrintable } from "../../base/printable.ts";
 import type { Labels } from "../cluster/meta.ts";
-import { mapCapabilityFlags } from "../compat/capabilities.ts";
 import type { ProxyHealth, Rejection } from "../http/node-status.ts";
 import { isWireguardKey, type NodeEncryption } from "../network/encryption.ts";
 import type { NodeDescription } from "../node/node.ts";
@@ -41,6 +40,10 @@ import { genericResource, port } from "./service-spec.ts";
 /** Throws BAD_REQUEST. */
 export function parseDescription(json: Uint8Array): NodeDescription {
   return readDocument(description, parseJson(json, "a node's description", limits.descriptionBytesMax));
+}
+
+export function parseStoredDescription(stored: object): NodeDescription {
+  return readDocument(description, stored);
 }
 
 /** Throws BAD_REQUEST. */
@@ -180,7 +183,6 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
     lossyPeers: list(freeText),
     isLowOnMemory: flag,
     unsupportedLimits: list(freeText),
-    ...mapCapabilityFlags(flag),
     hasIpv6: keepZero(flag),
     encryption: keepZero(
       objectSchema<NodeEncryption>({ problem: freeText, publicKey, generation: count }, { defaults: { problem: "" } }),
@@ -189,7 +191,6 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
       { trustRoot: text, issuerSubject: text, issuerPublicKey: text },
       { defaults: { trustRoot: "", issuerSubject: "", issuerPublicKey: "" } },
     ),
-    hasImageStore: flag,
     proxy: keepZero(
       objectSchema<ProxyHealth>(
         { error: freeText, rejections: list(rejection), loadingRoutes: list(text), outdatedVersion: text },

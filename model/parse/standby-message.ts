@@ -41,7 +41,7 @@ export function parseStageReport(json: unknown): StageReport {
     unchangedSince: captureId,
     expectedPauseMs: keepZero(count),
   };
-  const defaults = { volumes: [], remappedRoot: "", unchangedSince: "" };
+  const defaults = { volumes: [], remappedRoot: "", unchangedSince: "", expectedPauseMs: 0 };
   return readDocument(objectSchema<StageReport>(fields, { defaults }), json);
 }
 

@@ -1,8 +1,6 @@
 import { expect, test } from "vitest";
-import { withRegistryBoundAuth } from "../compat/services.ts";
 import { parseServiceSpec } from "../parse/service-spec.ts";
-import { bindAuthToRegistry, getAuthForImage, isSameRegistry } from "./registry-auth.ts";
-import type { Service } from "./service.ts";
+import { bindAuthToRegistry, isSameRegistry } from "./registry-auth.ts";
 
 const spec = (Image: string) => parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image } } });
 
@@ -17,17 +15,6 @@ test.each([
 });
 
 const encoded = (text: string) => Buffer.from(text).toString("base64url");
-
-test("adds the registry name to credentials that an older version stored", () => {
-  const stored = encoded('{"password":"p","serveraddress":"another.name"}\n');
-  expect(getAuthForImage(stored, "registry.corp/web")).toBe(stored);
-  const { registryAuth = "" } = withRegistryBoundAuth({
-    spec: spec("registry.corp/web"),
-    registryAuth: stored,
-  } as Service);
-  expect(getAuthForImage(registryAuth, "registry.corp/web:2")).toBe(registryAuth);
-  expect(getAuthForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
-});
 
 test("encodes credentials as padded base64url after adding the registry name", () => {
   const bound = bindAuthToRegistry(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));

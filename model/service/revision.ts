@@ -1,7 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import { limits } from "../../base/limit.ts";
-import { getUpdateFailure, withRegistryBoundAuth } from "../compat/services.ts";
 import { parseAutoscale, withReplicas } from "../labels/features/autoscaling.ts";
 import { recordedLabels } from "../labels/stack.ts";
 import { isStopped, keepRunning, withStoppedLabel } from "../labels/stopped.ts";
@@ -11,7 +10,7 @@ import { isSameRegistry } from "./registry-auth.ts";
 import type { ConfiguredService, Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
 import { isSame } from "./spec-equality.ts";
-import type { UpdateFailure } from "./update-failure.ts";
+import { getUpdateFailure, type UpdateFailure } from "./update-failure.ts";
 
 /** A current or previous spec of a service. Revision numbers start at 1 and are never reused. */
 export interface Revision {
@@ -158,7 +157,7 @@ function withoutRestartAndOrder(spec: ServiceSpec): ServiceSpec {
  * credentials that were sent with that image are used instead.
  */
 export function withRollbackAuth(service: ConfiguredService, to: ServiceSpec): ConfiguredService {
-  const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withRegistryBoundAuth(service);
+  const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = service;
   const { spec, previousSpec } = service;
   const usesPreviousAuth = !isSameRegistry(spec, to) && previousSpec !== undefined && isSameRegistry(previousSpec, to);
   const auth = usesPreviousAuth ? previous : newest;

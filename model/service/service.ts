@@ -96,12 +96,12 @@ export interface Service {
    * of rolled-back digests.
    */
   readonly follow?: FollowState;
-  /** Absent if the service was never deployed from a compose file, or only by 0.2 or earlier. */
+  /** Absent if no deploy has recorded the compose file of the service. */
   readonly composeFile?: ComposeOrigin;
   readonly restrictedNames?: readonly RestrictedName[];
   /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;
-  /** Set together with `attachedTo`, unless 0.1 attached the container. */
+  /** Set together with `attachedTo`. */
   readonly standalone?: StandaloneState;
   /**
    * The time when a user removed the service. The service is hidden from clients while its tasks stop, and is deleted

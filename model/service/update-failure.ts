@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { TaskId } from "../../base/id.ts";
 import type { Task } from "../task/task.ts";
+import type { Service } from "./service.ts";
 
 /** The root cause of a failed update. It is copied from the failed task, because task history is deleted over time. */
 export interface UpdateFailure {
@@ -25,4 +26,19 @@ export interface AutomaticRollback extends UpdateFailure {
 export function describeTaskFailure({ id, status }: Task): UpdateFailure {
   const cause = status.error ?? (status.state === "complete" ? "the task exited with code 0" : status.message);
   return { cause, ...(status.containerId !== undefined && { taskId: id }) };
+}
+
+/**
+ * Returns the failure that paused the service's update or rollback. Returns undefined if the update is only waiting for
+ * its release command or canary promotion.
+ */
+export function getUpdateFailure({ updateStatus }: Service): UpdateFailure | undefined {
+  if (updateStatus?.state !== "paused" && updateStatus?.state !== "rollback_paused") return undefined;
+  const { hold, failure } = updateStatus;
+  return hold === undefined || hold.phase === "release_failed" || hold.phase === "canary_failed" ? failure : undefined;
+}
+
+/** Returns the last automatic rollback, as long as the service has the version that it restored. */
+export function getAutomaticRollback({ automaticRollback, specVersion }: Service): AutomaticRollback | undefined {
+  return automaticRollback?.restoredSpecVersion === specVersion ? automaticRollback : undefined;
 }

@@ -148,7 +148,7 @@ export interface StackRevisionSummary {
   readonly IsRollbackTarget: boolean;
   /** For a rollback or an import, the deploy that its specs are based on. */
   readonly Origin?: { readonly Number: number; readonly Message?: string };
-  /** The services whose tasks run this revision now, apart from manual changes. Absent before 0.4, like `Images`. */
+  /** The services whose tasks run this revision now, apart from manual changes. */
   readonly Running?: readonly string[];
   /** By service name. */
   readonly Images?: Readonly<Record<string, string>>;
@@ -162,7 +162,7 @@ export interface StackRevisionDetails extends StackRevisionSummary {
   readonly Recovery?: StackRecovery;
   /** In the order of the deploy. */
   readonly Services: readonly StackServiceStatus[];
-  /** The stack's services that the revision does not deploy. Absent before 0.4. */
+  /** The stack's services that the revision does not deploy. */
   readonly OtherServices?: readonly Pick<StackServiceStatus, "Name" | "Runs" | "Tasks">[];
   /** The steps that the revision has taken so far. See `DeployStep`. */
   readonly Steps: readonly { readonly Kind: "write" | "reserve" | "stop" | "remove"; readonly Name: string }[];
@@ -207,7 +207,7 @@ export interface StackServiceStatus {
   readonly Message?: string;
   /** The stack revisions that the service runs now: none if its tasks have failed, several during an update, and 0 for a spec from no kept revision. */
   readonly Runs: readonly number[];
-  /** Absent before 0.4, and if the service does not exist. */
+  /** Absent if the service does not exist. */
   readonly Tasks?: {
     /** Excludes the tasks that are stopping, and the tasks on nodes that are down. */
     readonly Running: number;

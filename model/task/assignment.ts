@@ -54,10 +54,7 @@ export interface SelfItem {
   readonly logArchiveBytes?: number;
   /** The IDs of all previews, if there are any. The node deletes the saved logs of any other preview. */
   readonly previewIds?: readonly string[];
-  /**
-   * Set if the leader sends image store assignments. If it is not set, the node never deletes blobs from its image
-   * store.
-   */
+  /** Workers of the previous version delete and cache images only if this field is set. */
   readonly hasImageStore?: true;
   /** The short DNS names that each stack with a task on this node defines, in lower case. */
   readonly stackNames?: readonly { readonly stack: string; readonly names: readonly string[] }[];

@@ -15,7 +15,6 @@ import type { Task } from "./task.ts";
  *
  * - The task has no such check (see `getTaskChecks`).
  * - The label has just been added, and the first probe has not finished.
- * - The node runs version 0.3, which has no checks.
  *
  * A task without a result is ready, as it was before checks existed, and is not the primary.
  */

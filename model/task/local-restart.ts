@@ -21,7 +21,7 @@ export interface LocalRestart {
    * Whether another task has taken over while this task's node was down. An interrupted task then does not resume. The
    * leader checks this once the node has reported the interruption.
    */
-  readonly isReplaced?: boolean | "unchecked";
+  readonly isReplaced: boolean | "unchecked";
   /** The times of the leader's restarts that count towards the policy's `MaxAttempts`. */
   readonly attempts?: readonly number[];
 }

@@ -146,10 +146,7 @@ export interface TaskStatus {
   readonly timestamp: Instant;
   readonly message: string;
   readonly error?: string;
-  /**
-   * The machine-readable form of `error`, for a task that is waiting for a node or an address. Absent in tasks stored
-   * by 0.1.
-   */
+  /** The machine-readable form of `error`, for a task that is waiting for a node or an address. */
   readonly blocked?: BlockedReason;
   /**
    * Describes an image pull problem that is not fatal for the task. The pull is being retried, the task uses the
@@ -191,16 +188,9 @@ export interface TaskStatus {
  * The reason why a task cannot be placed. Managers use only this value for their decisions, so the user-facing message
  * can safely be reworded.
  */
-export type BlockedReason = (
+export type BlockedReason =
   | { readonly kind: "noNode"; readonly filters: readonly FilterName[] }
-  | { readonly kind: "networkFull"; readonly networkId: NetworkId }
-) & {
-  /**
-   * A copy of `TaskStatus.error`. Version 0.1 updated that field without updating `blocked`, so a mismatch shows that
-   * `blocked` is stale.
-   */
-  readonly error: string;
-};
+  | { readonly kind: "networkFull"; readonly networkId: NetworkId };
 
 /** The scheduler filters that can reject a node for a task. */
 export type FilterName =

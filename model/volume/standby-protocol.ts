@@ -103,8 +103,7 @@ export interface StageReport {
   readonly remappedRoot: string;
   /** The ID of the last capture if the volumes have not changed since then. Otherwise empty. */
   readonly unchangedSince: string;
-  /** Absent if the source runs version 0.3, which also ignores `isLive`. */
-  readonly expectedPauseMs?: number;
+  readonly expectedPauseMs: number;
 }
 
 /** Every version has this text in the error of a capture that has reached `maxPauseMs`. */

@@ -1,5 +1,5 @@
 import { stackLabel } from "../../model/labels/affinity.ts";
-import type { Assignments, NetworkItem, SelfItem, ServiceItem, TaskItem } from "../../model/task/assignment.ts";
+import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../../model/task/assignment.ts";
 
 /** A task's stack, and the DNS names that must never resolve to a service outside that stack. */
 export interface StackScope {
@@ -11,12 +11,6 @@ export function getStackScope({ serviceLabels }: TaskItem, { stackNames }: SelfI
   const stack = serviceLabels[stackLabel];
   if (stack === undefined) return undefined;
   return stackNames?.find((scope) => scope.stack === stack) ?? { stack, names: [] };
-}
-
-/** Assignments that version 0.2 stored lack a service's stack, but `stack deploy` puts the stack into the service's name. */
-export function isInStack(service: ServiceItem, stack: string): boolean {
-  if (service.stack !== undefined) return service.stack === stack;
-  return service.names[0]?.startsWith(`${stack.toLowerCase()}_`) === true;
 }
 
 /**

@@ -6,7 +6,6 @@ import type { DesiredDataPlane, DesiredNetwork } from "../desired-state.ts";
 import { getIpv6Services } from "../ipam/ipv6-services.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
 import { findOwnAddress } from "./self-record.ts";
-import { isInStack } from "./stack-scope.ts";
 
 type LocalTask = DesiredDataPlane["tasks"][number];
 
@@ -99,7 +98,7 @@ function getStackNetwork(network: NetworkNames, stack: string): NetworkNames {
   const { source, byStack } = network;
   const cached = byStack?.get(stack);
   if (cached !== undefined || source === undefined) return cached ?? network;
-  const services = source.services.filter((service) => isInStack(service, stack));
+  const services = source.services.filter((service) => service.stack === stack);
   const names = services.length === source.services.length ? network : buildDualStackNames({ ...source, services });
   byStack?.set(stack, names);
   return names;

@@ -6,7 +6,6 @@ import { awaitAll, runInParallel } from "../../base/io/parallel.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import type { DoctorStep, ProbeResult } from "../../model/network/doctor.ts";
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
-import { withKnownEncryption } from "../compat/assignments.ts";
 import { driverName, getContainerNetworking } from "../container-networking.ts";
 import { computeDesiredState, type DesiredDataPlane, getVxlanInnerMtu } from "../desired-state.ts";
 import { NameserverHealth } from "../dns/nameserver-order.ts";
@@ -221,7 +220,6 @@ class KernelDataPlane implements DataPlane {
     this.#subnetRoutes = new SubnetRoutes({
       store: this.#store,
       getOverlay: ({ network }) => this.#overlays.get(network),
-      getGatewayAddress: (network) => this.#endpoints.getGatewayAddress(network),
       log: options.log,
     });
     this.#resolver = new Resolver({
@@ -249,7 +247,8 @@ class KernelDataPlane implements DataPlane {
   }
 
   apply(assignments: Assignments): Promise<void> {
-    this.#assignments = withKnownEncryption(assignments, this.#store.self);
+    this.#assignments = assignments;
+    this.#store.migrate(assignments);
     return this.#reconciler.request().catch((error: unknown) => {
       // The caller relies on the drift monitor to retry after a failure. Request that retry even if the failure
       // happened before the kernel was changed.
@@ -371,7 +370,6 @@ class KernelDataPlane implements DataPlane {
       );
       if (!this.#shutdown.signal.aborted) this.prober.watch(plan);
       await this.#ipv6.apply(desired);
-      await this.#mesh.legacyReplyPath.remove(self.meshPool);
     };
     await awaitAll([
       this.encryption.apply(desired),

@@ -1,7 +1,6 @@
 import { getFamily } from "../../base/ip/address.ts";
 import { minIpv6Mtu } from "../../model/network/addressing.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
-import { legacyMac } from "../compat/reply-path.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { getNextHop6, isIpv6MeshAddress, meshSubnet6, toIpv6MeshAddress } from "../ipam/dual-stack.ts";
 import { getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
@@ -59,8 +58,8 @@ export function planMeshSetup6({ self, peers }: DesiredDataPlane, observed: Obse
     peers.map(({ slice }) => [toIpv6MeshAddress(getNodeSubnet(self.meshPool, slice)), getNextHop6(slice)]),
   );
   const neighbours = new Set(
-    observed.neighbours.flatMap(({ address = "", mac, isPermanent, link: index }) =>
-      isPermanent && index === observed.link?.index && getFamily(address) === 6 && mac !== legacyMac ? [address] : [],
+    observed.neighbours.flatMap(({ address = "", isPermanent, link: index }) =>
+      isPermanent && index === observed.link?.index && getFamily(address) === 6 ? [address] : [],
     ),
   );
   const routes = new Set(

@@ -1,5 +1,4 @@
 import type { IpFamily } from "../../base/ip/address.ts";
-import { findLegacyRules } from "../compat/forward-rules.ts";
 import { gatewayInterfaceGroup, linkNames } from "../links/names.ts";
 
 /*
@@ -55,23 +54,19 @@ export function planForwardRules(rules: readonly string[], family: IpFamily = 4)
   );
   const current = rules.filter((rule) => rule.startsWith(`-A ${chain} `));
   const hasExpectedRules = acceptsEverything || current.join("\n") === content.join("\n");
-  const legacyRules = findLegacyRules(rules, acceptRules);
-  if (isJumpInPlace && hasExpectedRules && legacyRules.length === 0) return undefined;
+  if (isJumpInPlace && hasExpectedRules) return undefined;
   return toRestoreInput([
     `:${chain} - [0:0]`, // Creates or flushes the chain.
     ...content,
     ...forwardRules.filter((rule) => rule === jump).map(toDeleteRule),
     ...(isUserJumpMissing ? [`-I FORWARD 1 -j ${userChain}`] : []),
     `-I FORWARD ${at + 1} -j ${chain}`,
-    ...legacyRules.map(toDeleteRule),
   ]);
 }
 
 /** Returns the `iptables-restore --noflush` input that removes all of Skein's rules, or undefined if there are none. */
 export function planForwardRulesRemoval(rules: readonly string[]): string | undefined {
-  const deletions = [...rules.filter((rule) => rule === jump), ...findLegacyRules(rules, acceptRules)].map(
-    toDeleteRule,
-  );
+  const deletions = rules.filter((rule) => rule === jump).map(toDeleteRule);
   const chains = rules.includes(`-N ${chain}`) ? [`-F ${chain}`, `-X ${chain}`] : [];
   return deletions.length + chains.length === 0 ? undefined : toRestoreInput([...deletions, ...chains]);
 }

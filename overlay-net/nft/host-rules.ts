@@ -2,7 +2,6 @@ import { getFamily, type IpFamily, isIpv4 } from "../../base/ip/address.ts";
 import { contains, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
 import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { PeerItem, PortItem } from "../../model/task/assignment.ts";
-import { getLegacyHop } from "../compat/reply-path.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { getBlocksInUse, getMeshBlock, getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
 import { gatewayInterfaceGroup, getMeshMac, linkNames } from "../links/names.ts";
@@ -10,7 +9,7 @@ import { formatReplyMark, replyMarkMask, replyMarkTag, unusedMarkBitsMask } from
 import { buildDnatRules, defineTable, deleteTable, formatElements, replaceTable } from "./builders.ts";
 import { mssClampRules } from "./mss-clamp.ts";
 import { buildResolverRules } from "./resolver-rules.ts";
-import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
+import { familyKeywords, joinScripts, type Script, script, token } from "./script.ts";
 import { buildTunnelRules, buildTunnelTable6, type Tunnels, usesIpv6Underlay } from "./tunnel-rules.ts";
 
 const tables = { ip: script`ip skein`, ip6: script`ip6 skein` } as const;
@@ -212,7 +211,7 @@ function buildFilterChains(desired: DesiredDataPlane): readonly Script[] {
     // Drops packets with a spoofed source address, because the resolver identifies a task by its address.
     script`  iifgroup ${group} fib saddr . iif oif missing drop`,
     script`}`,
-    ...buildConnectionChains(4, { slice, gateway, meshPool: self.meshPool }),
+    ...buildConnectionChains(4, { slice, gateway }),
     // Tasks may reach each other over shared networks or published ports, but not directly through their mesh
     // addresses.
     script`chain apart {`,
@@ -235,7 +234,7 @@ function buildFilterChains(desired: DesiredDataPlane): readonly Script[] {
  */
 export function buildConnectionChains(
   family: IpFamily,
-  { slice, gateway, meshPool }: { readonly slice: Script; readonly gateway: Script; readonly meshPool: string },
+  { slice, gateway }: { readonly slice: Script; readonly gateway: Script },
 ): readonly Script[] {
   const { ip, icmp } = familyKeywords[family];
   const mesh = script`iifname "${linkNames.mesh}"`;
@@ -257,7 +256,7 @@ export function buildConnectionChains(
     // packet back into the mesh.
     script`chain unmark {`,
     script`  type filter hook postrouting priority 300;`,
-    script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" rt ${ip} nexthop != ${toAddressToken(getLegacyHop(meshPool, family))} meta mark set meta mark and ${unusedMarkBitsMask}`,
+    script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" meta mark set meta mark and ${unusedMarkBitsMask}`,
     script`}`,
     // Another node may still send requests to a task that has exited. Reject these requests so that the client does not
     // wait for a timeout. The rejection is routed back through the ingress node.

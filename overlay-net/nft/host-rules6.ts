@@ -55,7 +55,7 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
     script`set rejected { type ipv6_addr; ${formatElements(rejected)} }`,
     script`set secondaries { type ipv6_addr . inet_service; ${formatElements(secondaries)} }`,
     script`chain guard { type filter hook prerouting priority -300; iifgroup ${group} fib saddr . iif oif missing drop; }`,
-    ...buildConnectionChains(6, { slice, gateway, meshPool: self.meshPool }),
+    ...buildConnectionChains(6, { slice, gateway }),
     // Handles a request that this host sent to another node, which then forwarded the request back to a task on this
     // host. The other node cannot masquerade the request, because it does not have a list of this host's IPv6
     // addresses. The reply must still go back through the other node, so that the NAT is undone. However, the reply is

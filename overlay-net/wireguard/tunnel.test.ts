@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { PeerEncryption } from "../../model/network/encryption.ts";
-import type { PeerItem, SelfItem } from "../../model/task/assignment.ts";
-import { withKnownEncryption } from "../compat/assignments.ts";
+import type { PeerItem } from "../../model/task/assignment.ts";
 import { buildWireguardPeers, diffConfig, parseDump, type WireguardConfig } from "./config.ts";
 import { isNextToRotate } from "./tunnel.ts";
 
@@ -47,14 +46,4 @@ test("does not let a node take over a tunnel address by reporting another node's
 test("rotates keys one node at a time without waiting for offline nodes", () => {
   const nodes = [node(1, { generation: 1 }), node(2), node(3, { generation: 0 }), node(4, { generation: 0 })];
   expect([3, 4].map((slice) => isNextToRotate(slice, nodes, 1))).toEqual([true, false]);
-});
-
-test("keeps encryption on when a leader that runs an older version sends no encryption settings", () => {
-  const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4789 };
-  const bare: SelfItem = { ...node(1), ...mesh, kind: "self", hostname: "", wantedRole: "worker" };
-  const encryption = { covers: "mesh", port: 4790, generation: 0, secret: "" } as const;
-  const known = { ...bare, encryption };
-  const ended: SelfItem = { ...bare, encryption: { ...encryption, covers: "nothing" } };
-  const taken = (self: SelfItem) => withKnownEncryption(new Map([["self", self]]), known).get("self");
-  expect([taken(bare), taken(ended)]).toEqual([known, ended]);
 });

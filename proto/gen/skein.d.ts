@@ -2076,9 +2076,6 @@ export namespace skein {
             /** Hello topics. */
             topics: string[];
 
-            /** Hello incremental. */
-            incremental: boolean;
-
             /** Hello inventoryFollows. */
             inventoryFollows: boolean;
 
@@ -2141,9 +2138,6 @@ export namespace skein {
 
                 /** Hello topics */
                 topics?: (string[]|null);
-
-                /** Hello incremental */
-                incremental?: (boolean|null);
 
                 /** Hello inventoryFollows */
                 inventoryFollows?: (boolean|null);
@@ -2918,9 +2912,6 @@ export namespace skein {
             /** Welcome spreadMs. */
             spreadMs: number;
 
-            /** Welcome acceptsFragments. */
-            acceptsFragments: boolean;
-
             /** Welcome generation. */
             generation?: (skein.v1.Generation.$Properties|null);
 
@@ -2971,9 +2962,6 @@ export namespace skein {
 
                 /** Welcome spreadMs */
                 spreadMs?: (number|null);
-
-                /** Welcome acceptsFragments */
-                acceptsFragments?: (boolean|null);
 
                 /** Welcome generation */
                 generation?: (skein.v1.Generation.$Properties|null);

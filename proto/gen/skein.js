@@ -4989,7 +4989,6 @@ export const skein = $root.skein = (() => {
              * @property {Array.<skein.v1.Shelf.$Properties>|null} [shelves] Hello shelves
              * @property {string|null} [unable] Hello unable
              * @property {Array.<string>|null} [topics] Hello topics
-             * @property {boolean|null} [incremental] Hello incremental
              * @property {boolean|null} [inventoryFollows] Hello inventoryFollows
              * @property {string|null} [relay] Hello relay
              * @property {skein.v1.Generation.$Properties|null} [generation] Hello generation
@@ -5067,14 +5066,6 @@ export const skein = $root.skein = (() => {
             Hello.prototype.topics = $util.emptyArray;
 
             /**
-             * Hello incremental.
-             * @member {boolean} incremental
-             * @memberof skein.v1.Hello
-             * @instance
-             */
-            Hello.prototype.incremental = false;
-
-            /**
              * Hello inventoryFollows.
              * @member {boolean} inventoryFollows
              * @memberof skein.v1.Hello
@@ -5142,8 +5133,6 @@ export const skein = $root.skein = (() => {
                 if (message.topics != null && message.topics.length)
                     for (let i = 0; i < message.topics.length; ++i)
                         writer.uint32(/* id 5, wireType 2 =*/42).string(message.topics[i]);
-                if (message.incremental != null && $Object.hasOwnProperty.call(message, "incremental") && message.incremental !== false)
-                    writer.uint32(/* id 6, wireType 0 =*/48).bool(message.incremental);
                 if (message.inventoryFollows != null && $Object.hasOwnProperty.call(message, "inventoryFollows") && message.inventoryFollows !== false)
                     writer.uint32(/* id 7, wireType 0 =*/56).bool(message.inventoryFollows);
                 if (message.relay != null && $Object.hasOwnProperty.call(message, "relay") && message.relay !== "")
@@ -5235,15 +5224,6 @@ export const skein = $root.skein = (() => {
                             if (!(message.topics && message.topics.length))
                                 message.topics = [];
                             message.topics.push(reader.stringVerify());
-                            continue;
-                        }
-                    case 6: {
-                            if (wireType !== 0)
-                                break;
-                            if (value = reader.bool())
-                                message.incremental = value;
-                            else
-                                delete message.incremental;
                             continue;
                         }
                     case 7: {
@@ -7011,7 +6991,6 @@ export const skein = $root.skein = (() => {
              * @property {string|null} [nodeId] Welcome nodeId
              * @property {number|null} [heartbeatMs] Welcome heartbeatMs
              * @property {number|null} [spreadMs] Welcome spreadMs
-             * @property {boolean|null} [acceptsFragments] Welcome acceptsFragments
              * @property {skein.v1.Generation.$Properties|null} [generation] Welcome generation
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
@@ -7069,14 +7048,6 @@ export const skein = $root.skein = (() => {
             Welcome.prototype.spreadMs = 0;
 
             /**
-             * Welcome acceptsFragments.
-             * @member {boolean} acceptsFragments
-             * @memberof skein.v1.Welcome
-             * @instance
-             */
-            Welcome.prototype.acceptsFragments = false;
-
-            /**
              * Welcome generation.
              * @member {skein.v1.Generation.$Properties|null|undefined} generation
              * @memberof skein.v1.Welcome
@@ -7122,8 +7093,6 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 2, wireType 1 =*/17).double(message.heartbeatMs);
                 if (message.spreadMs != null && $Object.hasOwnProperty.call(message, "spreadMs") && !$Object.is(message.spreadMs, 0))
                     writer.uint32(/* id 3, wireType 1 =*/25).double(message.spreadMs);
-                if (message.acceptsFragments != null && $Object.hasOwnProperty.call(message, "acceptsFragments") && message.acceptsFragments !== false)
-                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.acceptsFragments);
                 if (message.generation != null && $Object.hasOwnProperty.call(message, "generation"))
                     $root.skein.v1.Generation.encode(message.generation, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -7195,15 +7164,6 @@ export const skein = $root.skein = (() => {
                                 message.spreadMs = value;
                             else
                                 delete message.spreadMs;
-                            continue;
-                        }
-                    case 4: {
-                            if (wireType !== 0)
-                                break;
-                            if (value = reader.bool())
-                                message.acceptsFragments = value;
-                            else
-                                delete message.acceptsFragments;
                             continue;
                         }
                     case 5: {

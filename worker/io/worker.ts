@@ -483,7 +483,7 @@ class WorkerImpl implements Worker {
     if (this.#stopped === undefined && !(options.containersStay && this.#watcher.isWaiting))
       this.#session.announceShutdown(options);
     // Stop only once. If `stop` is called again later, another worker may already be using the state directory.
-    this.#stopped ??= this.#halt().then(() => this.#logSaveFailure(this.#store.close()));
+    this.#stopped ??= this.#halt().then(() => this.#logSaveFailure(this.#store.save()));
     return this.#stopped;
   }
 

@@ -33,7 +33,7 @@ export function addRoutes(cluster: MemoryCluster): void {
   cluster.write([
     put("node", {
       ...node,
-      ...(node.description && { description: { ...node.description, hasRouteOptions: true, proxy: {} } }),
+      ...(node.description && { description: { ...node.description, proxy: {} } }),
     }),
     ...services.flatMap((service) => [
       put("service", service),

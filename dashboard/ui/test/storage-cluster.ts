@@ -112,7 +112,7 @@ export class StorageCluster {
   deployWithStandby(stack: string): void {
     const { simulation, rows } = this;
     for (const { id: nodeId, description } of [...rows.nodes()]) {
-      const upgraded = { ...assertPresent(description, "the node's description"), hasStandby: true };
+      const upgraded = { ...assertPresent(description, "the node's description") };
       simulation.leader.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", description: upgraded });
     }
     this.deploy(stack, "skein.standby=1m");

@@ -5,7 +5,7 @@ import { request } from "node:https";
 import type { Readable, Writable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { asId } from "../../../base/id.ts";
-import { toAssignedRoute } from "../../../model/compat/routes.ts";
+import { toAssignedRoute } from "../../../model/http/assigned-route.ts";
 import type { Rejection } from "../../../model/http/node-status.ts";
 import type { RoutesItem } from "../../../model/http/proxy-items.ts";
 import { parseRoutes } from "../../../model/http/route.ts";

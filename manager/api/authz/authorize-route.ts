@@ -12,7 +12,7 @@ import { withOwnerLabel } from "../../authz/rbac/stack-owner.ts";
 import { getVisibleAuthor, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
 import type { CommittedChange, ManagerBackend, ReadBackend, SwarmEvent } from "../backend.ts";
 import type { Call, ClusterRoute } from "../call.ts";
-import { readCallerName } from "../compat/forwarded-call.ts";
+import { readCallerName } from "../forwarding/forwarded-call.ts";
 import { withSubmit } from "../forwarding/presumed-leader.ts";
 
 /**

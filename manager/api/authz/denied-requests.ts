@@ -11,7 +11,7 @@ import {
   type ClusterRoute,
   empty,
 } from "../call.ts";
-import { decodeForwardedCall } from "../compat/forwarded-call.ts";
+import { decodeForwardedCall } from "../forwarding/forwarded-call.ts";
 import { splitUrl, splitVersion } from "../http/api-version.ts";
 import { readJson } from "../http/body.ts";
 

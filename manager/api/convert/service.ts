@@ -1,7 +1,6 @@
 import { nanosPerMs } from "../../../base/clock.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { convertTaskSpec } from "../../../model/compat/tasks.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { getStopCause, isStopped } from "../../../model/labels/stopped.ts";
 import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
@@ -29,8 +28,7 @@ export interface ServiceOptions {
 export function convertService(service: Service, options: ServiceOptions = {}): answer.Service {
   const formatSpec = (spec: ServiceSpec): ServiceSpec => {
     const normalizedSpec = withTaskNetworks(spec);
-    const formattedSpec = { ...normalizedSpec, TaskTemplate: convertTaskSpec(normalizedSpec.TaskTemplate) };
-    return options.insertDefaults ? withDefaults(formattedSpec) : formattedSpec;
+    return options.insertDefaults ? withDefaults(normalizedSpec) : normalizedSpec;
   };
   const { endpoint } = service;
   const { spec } = getRequestedService(service);

@@ -2,7 +2,6 @@ import type { Instant } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { NetworkId } from "../../../base/id.ts";
 import type * as answer from "../../../model/api/responses.ts";
-import { convertTaskSpec } from "../../../model/compat/tasks.ts";
 import { parseNodeLossPolicy } from "../../../model/labels/service.ts";
 import { getPools } from "../../../model/network/addressing.ts";
 import { getVni } from "../../../model/network/encryption.ts";
@@ -38,7 +37,7 @@ export function convertTask(task: Task, context: TaskContext): answer.Task {
   return buildResponse<answer.Task>({
     ...convertMeta(task.id, task.meta),
     Labels: {},
-    Spec: convertTaskSpec(task.spec),
+    Spec: task.spec,
     ServiceID: task.serviceId,
     // Omit the slot for a task that runs a release command, so that clients do not mistake the task for the newest
     // replica in that slot. The task is assigned to slot 1 only so that it can use the volumes of that slot.

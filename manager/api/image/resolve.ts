@@ -1,7 +1,6 @@
 import { getErrorMessage } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { asArray, asString, getField } from "../../../base/json.ts";
-import { withRegistryBoundAuth } from "../../../model/compat/services.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { getAuthForImage, getRepository } from "../../../model/service/registry-auth.ts";
 import type { Placement } from "../../../model/service/spec.ts";
@@ -78,7 +77,7 @@ function findStoredCredentials(
       (left, right) =>
         Number(right.id === serviceId) - Number(left.id === serviceId) || right.meta.version - left.meta.version,
     )
-    .flatMap((service) => getAuthForImage(withRegistryBoundAuth(service).registryAuth ?? "", image) ?? []);
+    .flatMap((service) => getAuthForImage(service.registryAuth ?? "", image) ?? []);
   return [...new Set(credentials)].slice(0, maxStoredCredentialAttempts);
 }
 

@@ -1,6 +1,5 @@
 import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
 import type { View } from "../../../model/cluster/view.ts";
-import { getAutomaticRollback, getUpdateFailure } from "../../../model/compat/services.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getConditions } from "../../../model/node/condition.ts";
@@ -10,6 +9,7 @@ import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { getReportedUpdateState } from "../../../model/release/hold.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
+import { getAutomaticRollback, getUpdateFailure } from "../../../model/service/update-failure.ts";
 import { isOutOfMemoryError } from "../../../model/task/out-of-memory.ts";
 import { taskStates } from "../../../model/task/task.ts";
 import { features } from "../../features/registry.ts";

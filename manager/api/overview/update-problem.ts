@@ -1,7 +1,7 @@
 import type { Problem } from "../../../model/api/live.ts";
-import { getAutomaticRollback, getUpdateFailure } from "../../../model/compat/services.ts";
 import { describeKeptAccess, listKeptLabels } from "../../../model/http/kept-access.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getAutomaticRollback, getUpdateFailure } from "../../../model/service/update-failure.ts";
 import { features } from "../../features/registry.ts";
 
 /**

@@ -119,7 +119,7 @@ export function listExtensionLabels(
 /** Returns the extension labels that the spec lacks. This includes older revisions, which a rollback can restore. */
 function listOmittedLabels(service: ConfiguredService, spec: ServiceSpec): readonly string[] {
   const labels = new Set(listRevisions(service).flatMap((revision) => listSettings(revision.spec)));
-  // Versions up to 0.2 recorded no origin. Assume `x-skein`, unless the spec has other labels of the same feature.
+  // Without a recorded origin, assume `x-skein`, unless the spec has other labels of the same feature.
   const features = new Set(listSettings(spec).map(getFeature));
   return [...labels]
     .filter((label) => spec.Labels[label] === undefined)

@@ -1,13 +1,11 @@
 import { SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
-import { clusterNameLabel } from "../../../model/cluster/name.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
 import { convertSwarm } from "../convert/swarm.ts";
-import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
 import { parseLenientBoolean, parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
@@ -69,9 +67,7 @@ export async function updateSwarm(manager: ManagerBackend, call: Call): Promise<
   const requested = parseSwarmSpec(readJson(call));
   validateSwarmSpec(requested, getCluster(manager.view()).spec);
   const { config, root } = await manager.prepareCa(requested.CAConfig);
-  // Versions of the skein CLI up to 0.2, whose requests have an idempotency key, remove the name by omitting its label.
-  const Labels = { ...(hasIdempotencyKey(call) && { [clusterNameLabel]: "" }), ...requested.Labels };
-  const spec = { ...requested, Labels, CAConfig: config };
+  const spec = { ...requested, CAConfig: config };
   const newTokens = {
     ...(shouldRotateWorkerToken && { worker: manager.mintToken() }),
     ...(shouldRotateManagerToken && { manager: manager.mintToken() }),

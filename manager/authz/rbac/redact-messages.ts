@@ -18,11 +18,10 @@ function redactMessage(stacks: readonly string[], message: string): string {
 }
 
 export function redactTaskError(stacks: readonly string[], task: Task): Task {
-  const { error: original, blocked } = task.status;
+  const { error: original } = task.status;
   const error = original === undefined ? undefined : redactMessage(stacks, original);
   if (error === undefined || error === original) return task;
-  const isBlockedCurrent = blocked !== undefined && blocked.error === original;
-  return { ...task, status: { ...task.status, error, ...(isBlockedCurrent && { blocked: { ...blocked, error } }) } };
+  return { ...task, status: { ...task.status, error } };
 }
 
 export function redactRunErrors(stacks: readonly string[], run: BackupRun): BackupRun {

@@ -2,9 +2,8 @@ import { createHash, X509Certificate } from "node:crypto";
 import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { CertificateRecord } from "../../../model/node/node.ts";
-import { wasIssuedWithoutRecord } from "../compat/certificate-record.ts";
 import { type Identity, parseIdentity } from "../identity.ts";
-import type { Validity } from "../renewal.ts";
+import { getSigningTime, type Validity } from "../renewal.ts";
 
 /**
  * The maximum length of a certificate chain. The limit is high enough for a certificate signed by a known root CA, and
@@ -53,7 +52,9 @@ export function verifyPresentedCertificate(
     isFormer: !isIssuedByAnyRoot(current),
     requireLatest(record) {
       if (record === undefined || record.keys.includes(key)) return;
-      if (!wasIssuedWithoutRecord(leaf.validFromDate.getTime(), record) || !isIssuedByAnyRoot(current))
+      // The record can be older than the certificate, for example in a state that was restored from a backup.
+      const isNewerThanRecord = getSigningTime(leaf.validFromDate.getTime()) > record.issuedAt;
+      if (!isNewerThanRecord || !isIssuedByAnyRoot(current))
         throw createRejectedError("a newer certificate has been issued to this node");
     },
   };

@@ -8,7 +8,6 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import { getSessionUser } from "../../../model/cluster/oidc.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
-import { requireSessionSupport } from "../compat/old-managers.ts";
 import type { Context } from "../context.ts";
 import { listPipelineWarnings } from "./pipeline-warnings.ts";
 import { endSessions } from "./session.ts";
@@ -22,7 +21,6 @@ const renewedIdsMax = 20;
  * grants that expired long ago.
  */
 export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, context: Context): CommandResult {
-  if (grant.oidc !== undefined) requireSessionSupport(draft);
   for (const { id, expiresAt } of [...draft.grants()])
     if (expiresAt !== undefined && getDeletionTime(draft.cluster(), expiresAt + expiredRetentionMs) <= context.now)
       draft.drop("grant", id);

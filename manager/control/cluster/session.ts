@@ -6,7 +6,6 @@ import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { type OidcProvider, pipelineSessionMs } from "../../../model/cluster/oidc.ts";
 import type { Draft } from "../../store/draft.ts";
-import { requireSessionSupport } from "../compat/old-managers.ts";
 import type { Context } from "../context.ts";
 
 const sessionsMax = 2_000;
@@ -45,7 +44,6 @@ export function endSessions(draft: Draft, isSelected: (session: Grant) => boolea
 
 /** Sets or removes the provider. A change of the issuer ends the sessions of people, but not those of pipelines. */
 export function setOidcProvider(draft: Draft, provider: OidcProvider | undefined): CommandResult {
-  if (provider !== undefined) requireSessionSupport(draft);
   const cluster = assertPresent(draft.cluster(), "the cluster");
   draft.put("cluster", { ...omit(cluster, ["oidc"]), ...(provider && { oidc: provider }) });
   const unusable = [...draft.grants()].filter(

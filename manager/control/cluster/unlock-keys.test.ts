@@ -9,7 +9,7 @@ let harness: TestLeader;
 beforeEach(() => {
   harness = new TestLeader();
   const { description, ...m1 } = joinCommand("m1", "manager");
-  harness.mustRun({ ...m1, description: { ...description, canLock: true } as NonNullable<typeof description> }); // The cast is safe because no field is omitted.
+  harness.mustRun({ ...m1, description: { ...description } as NonNullable<typeof description> }); // The cast is safe because no field is omitted.
 });
 
 function update(locks: boolean, newUnlockKey: string, rotatesUnlockKey = false): Command {

@@ -3,7 +3,6 @@ import type { NetworkId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
-import { hasNoPortsToLose } from "../../../model/compat/standalone.ts";
 import { requestsEncryption } from "../../../model/network/encryption.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
@@ -71,7 +70,7 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   // As in Docker, stopped containers do not keep a network in use.
   for (const task of draft.find("task", "network", id)) {
     const owner = draft.service(task.serviceId);
-    const isSafeToDelete = isReleasable(draft, task) || hasNoPortsToLose(owner);
+    const isSafeToDelete = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
     if (isStoppedContainer(owner, task) && isSafeToDelete) releaseContainer(draft, task);
   }
   const service = draft.find("service", "network", id).find((user) => user.removedAt === undefined);

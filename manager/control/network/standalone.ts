@@ -1,5 +1,4 @@
 import { SkeinError } from "../../../base/error.ts";
-import { readBindings, readIsStopped } from "../../../model/compat/standalone.ts";
 import { isListening } from "../../../model/node/description.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -18,13 +17,11 @@ import { isPortTaken, isProxyPort, isTunnelPort } from "../../store/published-po
  * Updates a standalone container's DNS records and published ports from its node's report. `before` is the stored task
  * before the report was applied.
  */
-export function observeStandalone(draft: Draft, before: Task, { isStopped: reported }: TaskReport): void {
-  if (before.spec.Runtime !== "attachment") return;
-  const isStopped = readIsStopped(before, reported);
-  if (isStopped === undefined) return;
+export function observeStandalone(draft: Draft, before: Task, { isStopped }: TaskReport): void {
+  if (before.spec.Runtime !== "attachment" || isStopped === undefined) return;
   const [service, task] = [draft.service(before.serviceId), draft.task(before.id)];
   if (service === undefined || task === undefined || isTerminal(task)) return;
-  const bindings = readBindings(service);
+  const bindings = service.standalone?.bindings ?? [];
   const ports = isStopped ? [] : bindPorts(draft, task, bindings).flatMap((port) => port ?? []);
   const renamedService = withAliasReplaced(service, before.status.containerName, task.status.containerName);
   putPorts(

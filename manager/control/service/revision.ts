@@ -1,7 +1,6 @@
 import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
-import { getAutomaticRollback } from "../../../model/compat/services.ts";
 import { isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import {
@@ -12,6 +11,7 @@ import {
   withRollbackAuth,
 } from "../../../model/service/revision.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
+import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";

@@ -3,7 +3,6 @@ import { omit } from "../../../base/collections.ts";
 import { notImplemented, precondition, SkeinError } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { compareSpecsSafely, tolerateInvalidSpec, withRegistryBoundAuth } from "../../../model/compat/services.ts";
 import { withOlderRoutePorts } from "../../../model/http/route-ports.ts";
 import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/features/autoscaling.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
@@ -17,6 +16,7 @@ import {
   producesSameTasks,
 } from "../../../model/service/canonical-spec.ts";
 import { keepFinishedTasks } from "../../../model/service/finished-tasks.ts";
+import { compareSpecsSafely, tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
 import { bindAuthToRegistry, isSameRegistry } from "../../../model/service/registry-auth.ts";
 import {
   createRevision,
@@ -144,11 +144,10 @@ type ReplaceSpecCommand = Pick<
 
 function replaceSpec(
   draft: Draft,
-  stored: ConfiguredService,
+  service: ConfiguredService,
   command: ReplaceSpecCommand,
   context: Context,
 ): CommandResult {
-  const service = withRegistryBoundAuth(stored);
   rejectNameOrModeChange(service.spec, command.spec);
   const resolved = withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service));
   const isDeploy = isFromComposeFile(draft, command.spec);

@@ -1,9 +1,9 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
-import { tolerateInvalidSpec } from "../../../model/compat/services.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { containerNameLabel } from "../../../model/labels/stack.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
+import { tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
 import type { RestrictedName, Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";

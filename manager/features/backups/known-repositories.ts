@@ -4,7 +4,6 @@ import type { LastBackup, RepositoryExpectation } from "../../../model/backup/jo
 import { type BackupRun, type BackupSchedule, getScheduleId, type RunSubject } from "../../../model/backup/run.ts";
 import { clusterRepositoryPath, getRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getStorageFromRuns, listRepositoriesFromRuns } from "./compat/run-history.ts";
 import { listGoodRuns } from "./control/runs.ts";
 
 /* What the cluster state records about the content of a backup target. */
@@ -18,7 +17,7 @@ export const maxRecordedNodes = 100;
 
 /** Returns the paths of the repositories that have received a backup. */
 export function listKnownRepositories(view: View, target: string): readonly string[] {
-  const stored = view.backupTarget(target)?.repositories ?? listRepositoriesFromRuns(view, target);
+  const stored = view.backupTarget(target)?.repositories ?? [];
   const backedUp = listSchedules(view, target)
     .filter(({ slots }) => Object.values(slots).some(({ lastGoodAt }) => lastGoodAt !== undefined))
     .flatMap((schedule) => getScheduleRepository(view, schedule) ?? []);
@@ -27,7 +26,7 @@ export function listKnownRepositories(view: View, target: string): readonly stri
 
 /** Returns what each node has stored in a directory target. */
 export function getStorageByNode(view: View, target: string): StorageByNode {
-  return view.backupTarget(target)?.nodes ?? getStorageFromRuns(view, target);
+  return view.backupTarget(target)?.nodes ?? {};
 }
 
 /** Returns one ready node for each separate directory that contains the repository. */

@@ -13,7 +13,6 @@ import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { getWriterWarnings } from "../../volume/writers.ts";
 import { targetSettings } from "../backups/control/test/simulation.ts";
-import { getOldNodeWarnings } from "./compat/old-nodes.ts";
 import { explainChecks } from "./problems.ts";
 import { getMemberWarnings } from "./spec-warnings.ts";
 

@@ -5,11 +5,9 @@ import { getTaskChecks } from "../../../model/task/checks.ts";
 import type { RowChange } from "../../assign/feature-assignments.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import type { ManagerFeature } from "../feature.ts";
-import { getOldNodeWarnings } from "./compat/old-nodes.ts";
 
 export const managerFeature: ManagerFeature = {
   commands: {},
-  checkService: getOldNodeWarnings,
   assignments: {
     extendTask(_, service, task, item) {
       const checks = service === undefined ? {} : getTaskChecks(service, task);

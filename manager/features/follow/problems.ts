@@ -1,12 +1,12 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getAutomaticRollback } from "../../../model/compat/services.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { getFollowInterval } from "../../../model/service/follow.ts";
 import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
 import type { Notice } from "../feature.ts";
 
 /** Reports why a service is not updated automatically from the image tag that it follows. */

@@ -16,7 +16,7 @@ function listMessages(fields: Partial<StoredImage>, isUsed = false): readonly st
     [down, "down"],
   ] as const) {
     const node = sample.node(id, id);
-    const description = node.description && { ...node.description, hasImageStore: true as const };
+    const description = node.description && { ...node.description };
     manager.put("node", { ...node, ...(description && { description }), status: { ...node.status, state } });
   }
   const meta = { version: 1, createdAt: sample.at, updatedAt: sample.at };

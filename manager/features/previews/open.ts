@@ -6,8 +6,8 @@ import { previewFileName, previewLifetimeMs, previewNameRule, splitPreviewStack 
 import type { CommandEnvelope, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
-import { tolerateInvalidSpec } from "../../../model/compat/services.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
+import { tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
 import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Preview, PreviewOptions } from "../../../model/stack/preview.ts";
@@ -16,7 +16,6 @@ import { listStacks } from "../../authz/rbac/stack-owner.ts";
 import { done } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import type { Draft } from "../../store/draft.ts";
-import { rejectOldManagers } from "./compat/old-managers.ts";
 import { createIsolationError, listNameProblems, listServiceProblems, listSubnetProblems } from "./isolation.ts";
 import { hasImages, listAwaitedHosts, listOwnVolumes } from "./remains.ts";
 import { toPreviewSpec, toRestoreSpecs } from "./specs.ts";
@@ -137,7 +136,6 @@ function create(draft: Draft, stack: string, now: Instant): Preview {
     throw invalid(`invalid preview name: use STACK--NAME with at most 63 characters; in NAME, ${previewNameRule}`);
   if (draft.stack(parent)?.preview !== undefined)
     throw invalid(`stack ${parent} is itself a preview: name the stack that it belongs to`);
-  rejectOldManagers(draft);
   requireUnusedName(draft, stack);
   const siblings = [...draft.stacks()].filter(({ preview }) => preview?.parent === parent && !preview.removal);
   if (siblings.length >= previewsPerStackMax) {

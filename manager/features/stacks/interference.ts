@@ -1,6 +1,6 @@
 import type { View } from "../../../model/cluster/view.ts";
-import { getAutomaticRollback } from "../../../model/compat/services.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
 import type { PlannedService } from "../../../model/stack/stack.ts";
 import { describeUpdateFailure, type Failed, findUpdateFailure } from "../../plan/rollout/health.ts";
 import { type Deploy, findStackService, getSpec } from "./history.ts";

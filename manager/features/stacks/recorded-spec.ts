@@ -1,8 +1,8 @@
 import { asId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { compareSpecsSafely } from "../../../model/compat/services.ts";
 import { withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { isSameSpec } from "../../../model/service/canonical-spec.ts";
+import { compareSpecsSafely } from "../../../model/service/invalid-spec.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { getNetworks } from "../../store/index.ts";
 

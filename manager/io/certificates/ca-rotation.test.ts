@@ -20,7 +20,6 @@ const described: NodeDescription = {
   engineVersion: "",
   engineLabels: {},
   plugins: [],
-  followsRoot: true,
 };
 
 class TestRotation {

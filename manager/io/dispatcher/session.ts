@@ -214,7 +214,7 @@ export class Session {
     // A relayed connection comes from the follower's address, so the node keeps its stored address.
     const address = this.#relay === "" ? getAddress(this.#call.getPeer()) : undefined;
     this.#observe(this.#buildNodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
-    this.send({ welcome: { ...this.#describeLeader(), nodeId: this.node, acceptsFragments: true } });
+    this.send({ welcome: { ...this.#describeLeader(), nodeId: this.node } });
     if (!this.isTooOld) this.queryClient.open(hello.topics ?? []);
     if (!hello.inventoryFollows) this.#startAssignments(hello.shelves ?? []);
   }

@@ -63,7 +63,7 @@ export class GenerationGuard {
   findNewer(includesReady: boolean, signal: AbortSignal): Promise<string | undefined> {
     const { promise, resolve } = Promise.withResolvers<string | undefined>();
     const exchanges = this.#selectAddresses(includesReady).map(async (address) => {
-      // A failure is the normal result, because the node is down, is a worker, or runs version 0.3.
+      // A failure is the normal result, because the node is down or is a worker.
       const claim = await this.#port.exchange(address, this.claim, signal).catch(() => ({}));
       const newer = this.#getAddressIfNewer(claim);
       if (newer !== undefined) resolve(newer);

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../base/id.ts";
-import { getVolumeStoreId } from "../../../model/compat/nodes.ts";
+import { getVolumeStoreId } from "../../../model/cluster/volume.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
 import { volumeListQuery } from "../../../model/parse/node-queries.ts";
 import { isReportAwaited } from "../../volume/copies.ts";

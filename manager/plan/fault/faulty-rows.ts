@@ -1,6 +1,6 @@
-import { findSchemaViolation } from "../../../model/compat/node-schema.ts";
 import { getNodeQuarantineReason } from "../../../scheduler/placeholder-node.ts";
 import type { Draft } from "../../store/draft.ts";
+import { findSchemaViolation } from "./node-schema.ts";
 import { type FaultyRow, UnplannableError } from "./unplannable.ts";
 
 /**

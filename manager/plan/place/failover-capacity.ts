@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getVolumeStoreId } from "../../../model/compat/nodes.ts";
+import { getVolumeStoreId } from "../../../model/cluster/volume.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive } from "../../../model/task/task.ts";

@@ -4,7 +4,6 @@ import { getMinimum } from "../../../base/collections.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { toPrintable } from "../../../base/printable.ts";
 import type { Change, Rows, TableName } from "../../../model/cluster/view.ts";
-import { getQuarantineReason } from "../../../model/compat/tasks.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
@@ -14,6 +13,7 @@ import type { IndexedView } from "../../store/reads.ts";
 import type { FaultyRow } from "../fault/unplannable.ts";
 import { toCountableTask } from "./countable-task.ts";
 import { MaskedDraft, MaskedView, type RowMask } from "./masked-view.ts";
+import { getQuarantineReason } from "./reason.ts";
 
 interface Entry {
   readonly reason: string;

@@ -1,5 +1,5 @@
 import type { View } from "../../../model/cluster/view.ts";
-import { isRejectedBy, lacksAddressOn } from "../../../model/compat/blocked-reason.ts";
+import { isRejectedBy, lacksAddressOn } from "../../../model/task/blocked-reason.ts";
 import { compareStates, isAssigned, isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts";
 import { addressesPerNode } from "../../../scheduler/filter.ts";
 import { getDemand, getHostPorts, holdsResources } from "../../../scheduler/load.ts";

@@ -1,6 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum, omit } from "../../../base/collections.ts";
-import { getStartAfter } from "../../../model/compat/tasks.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isWithinHostRecovery } from "../../../model/task/host-recovery.ts";
 import { isUpdateStep, toUpdateOrigin } from "../../../model/task/origin.ts";
@@ -108,7 +107,7 @@ function retryOnOtherNode(slot: Slot, evaluation: TaskEvaluation, context: Recon
  * prepared immediately and would pull from the registry in a tight loop.
  */
 export function getRetryTime({ task, loss }: TaskEvaluation): Instant {
-  return loss === "ended" && task.desiredState === "ready" ? (getStartAfter(task) ?? 0) : 0;
+  return loss === "ended" && task.desiredState === "ready" ? (task.startAfter ?? 0) : 0;
 }
 
 function mustStop({ loss }: TaskEvaluation): boolean {
@@ -195,7 +194,7 @@ export function promote(
  */
 function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileContext): Instant {
   const { service, view, now } = context;
-  const delayedUntil = getStartAfter(task) ?? now;
+  const delayedUntil = task.startAfter ?? now;
   const old = task.startAfterTask === undefined ? undefined : view.task(task.startAfterTask);
   // With `skein.on-lost=fence`, `promote` has already checked that no task in the slot can still be running.
   if (isFenced(service)) return delayedUntil;
@@ -238,7 +237,7 @@ export function buildReplacement(
       ? getNextRestart(lost, service, { siblings: slot.tasks, isDown })
       : getRestartAfterMove(lost, service, now);
   const due = now + delayMs;
-  const startAfter = neverStarted ? Math.max(due, getStartAfter(lost) ?? 0) : due;
+  const startAfter = neverStarted ? Math.max(due, lost.startAfter ?? 0) : due;
   const mayBeRunning =
     loss === "evicted" ||
     isDisplaced(loss) ||

@@ -1,7 +1,7 @@
-import { type Instant, never } from "../../../base/clock.ts";
+import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getPresumedKillFailureTime } from "../../../model/compat/tasks.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, mayBeRunning, type Task } from "../../../model/task/task.ts";
@@ -55,4 +55,10 @@ export function getPresumedStopTime(task: Task, { service, view }: ServiceContex
  */
 export function isUnkillable(task: Task): boolean {
   return isStopping(task) && task.status.error !== undefined;
+}
+
+/** A worker that reports neither the stop nor a failed kill must not block the slot for more than a day. */
+function getPresumedKillFailureTime(task: Task): Instant {
+  const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = task.spec.ContainerSpec;
+  return (task.stoppingSince ?? 0) + StopGracePeriod / nanosPerMs + times.orphanMs;
 }

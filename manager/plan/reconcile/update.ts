@@ -471,7 +471,7 @@ function completeUpdate(
 /**
  * Returns the reason for the rollback, so that the "rollback completed" message can repeat the reason. Clients may
  * never see the original message, because a rollback can finish instantly. This happens, for example, if a new task
- * could not be prepared. The prefix `rolledBack` must not change, because it is stored, and 0.3 also matches it.
+ * could not be prepared. The prefix `rolledBack` must not change, because it is stored.
  */
 function getRollbackReason({ message }: UpdateStatus): string {
   return message.startsWith(rolledBack) ? `: ${message}` : "";

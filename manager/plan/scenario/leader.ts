@@ -200,9 +200,6 @@ export function joinCommand(
       engineVersion: "20.10",
       engineLabels: {},
       plugins: [],
-      hasLocalNetworks: true,
-      holdsUpdates: true,
-      hasOneOffTasks: true,
       networks,
     },
   };

@@ -14,7 +14,7 @@ export class RouteScenario extends ScenarioRunner {
   constructor() {
     super();
     this.run("nodes w1 w2");
-    for (const name of ["m1", "w1", "w2"]) this.describe(name, { proxy: {}, hasRouteOptions: true });
+    for (const name of ["m1", "w1", "w2"]) this.describe(name, { proxy: {} });
   }
 
   /** Runs the lines, and returns their output. */

@@ -2,8 +2,7 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
-import { type VolumeContent, volumeStoreLabel } from "../../../model/cluster/volume.ts";
-import { getVolumeStoreId } from "../../../model/compat/nodes.ts";
+import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { TestLeader } from "./leader.ts";
 

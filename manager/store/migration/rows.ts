@@ -1,12 +1,18 @@
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import { clusterMigration } from "./cluster.ts";
 import type { RowMigration } from "./migration.ts";
+import { nameserverMigration } from "./nameservers.ts";
+import { nodeMigration } from "./node.ts";
+import { serviceMigration } from "./service.ts";
 import { taskMigration } from "./task.ts";
 
 /** Each migration receives the result of the previous migration. */
 const migrations: readonly RowMigration[] = [
-  clusterMigration, // The format number
-  taskMigration, // Roles and origins
+  clusterMigration,
+  nodeMigration,
+  taskMigration,
+  serviceMigration,
+  nameserverMigration,
 ];
 
 /** Converts a row of format 1 to today's type. Logs, snapshots and cluster backups all pass through this function. */

@@ -1,10 +1,13 @@
 import type { Instant } from "../../../base/clock.ts";
 import { stateFormat } from "../../../model/cluster/cluster.ts";
 import type { Draft } from "../draft.ts";
+import { recordRepositories } from "./backup-target.ts";
 import type { StateMigration } from "./migration.ts";
+import { recordOlderRoutePorts } from "./route-ports.ts";
+import { releaseReusedAddresses } from "./task-addresses.ts";
 
 /** Each migration sees the writes of the previous migrations. */
-const migrations: readonly StateMigration[] = [];
+const migrations: readonly StateMigration[] = [recordRepositories, releaseReusedAddresses, recordOlderRoutePorts];
 
 /** Completes the migration of a format 1 state. Does nothing if a leader has already completed it. */
 export function migrateState(draft: Draft, now: Instant): void {

@@ -3,7 +3,7 @@ import type { TaskId } from "../../../base/id.ts";
 import type { TaskRun } from "../../../model/run/run.ts";
 import type { TaskOrigin } from "../../../model/task/origin.ts";
 import { replicaRole, type TaskRole } from "../../../model/task/role.ts";
-import type { Task } from "../../../model/task/task.ts";
+import { type BlockedReason, isAssigned, type Task, type TaskStatus } from "../../../model/task/task.ts";
 import type { RowMigration } from "./migration.ts";
 
 interface OldFields {
@@ -22,6 +22,9 @@ export const taskMigration: RowMigration = {
     const reason = old.evacuates === true ? "evacuation" : "rebalance";
     return {
       ...omit(old, ["release", "run", "canary", "byUpdate", "replacesLost", "replaces", "evacuates"]),
+      // The first builds could store NaN, which JSON turns into null. Such a task is due immediately.
+      ...(old.startAfter === null && { startAfter: 0 }),
+      status: convertStatus(old.status),
       role: getRole(old),
       origin: getOrigin(old),
       ...(taskId !== undefined && { replaces: { taskId, reason } }),
@@ -38,4 +41,13 @@ function getRole({ release, run, canary }: OldFields): TaskRole {
 function getOrigin({ byUpdate, replacesLost }: OldFields): TaskOrigin {
   if (replacesLost === true) return byUpdate === true ? "lossInUpdate" : "loss";
   return byUpdate === true ? "update" : "slot";
+}
+
+/** Format 1 repeats the error in `blocked`, because the first builds wrote only the error. */
+function convertStatus(status: TaskStatus): TaskStatus {
+  const { error, ...blocked } = { ...status.blocked } as BlockedReason & { readonly error?: string }; // Checked below.
+  if (error !== undefined && error === status.error) return { ...status, blocked };
+  // The planner explains such a task again, and then stores the reason too.
+  const lacksReason = !isAssigned({ status }) && /^no (suitable node|address left)/.test(status.error ?? "");
+  return omit(status, lacksReason ? ["blocked", "error"] : ["blocked"]);
 }

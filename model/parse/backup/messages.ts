@@ -205,7 +205,6 @@ const jobReport = objectSchema<JobReport>(
     commandError: truncatedString(300),
     repositoryWarning: truncatedString(1_000),
     directory: keepZero(directoryInfo),
-    isUncached: flag,
     isIntact: flag,
   },
   { defaults: { state: "failed" } },

@@ -5,7 +5,7 @@ import { badRequest, getErrorMessage, SkeinError } from "../../../base/error.ts"
 import { times } from "../../../base/limit.ts";
 import type { Api } from "../../../manager/api/api.ts";
 import { type ApiLog, type ApiResponse, bufferResponse, type Call, empty, json } from "../../../manager/api/call.ts";
-import { decodeForwardedCall } from "../../../manager/api/compat/forwarded-call.ts";
+import { decodeForwardedCall } from "../../../manager/api/forwarding/forwarded-call.ts";
 import { pageNotFound } from "../../../manager/api/http/error-response.ts";
 import type { ProviderClient } from "../../../manager/api/oidc/provider-client.ts";
 import { convertLoginOptions } from "../../../manager/api/routes/skein/oidc.ts";

@@ -107,7 +107,7 @@ export class Doctor {
   }
 
   async #probe(step: ProbeStep, desired: DesiredDataPlane, run: Run): Promise<readonly ProbeResult[]> {
-    const { nodes, managers, egress, neighbourTables, conntrackTable } = step;
+    const { nodes, managers, egress } = step;
     const { stateDir, store, isSkeinResolver, resolvConf = "/etc/resolv.conf" } = this.#options;
     const [{ self }, { namespace, mtu }] = [desired, run.endpoint];
     const wireguard = [getTunnelNamespacePath(`${stateDir}/wireguard`)].find(isNamespace);
@@ -128,7 +128,7 @@ export class Doctor {
       ]),
       ...probeEndpoint(desired, run.endpoint),
       probeContainers(store, this.#options.desired),
-      neighbourTables === true ? probeNeighbourTables() : [],
+      probeNeighbourTables(),
       probeEgress(
         readNameservers({ resolvConf, isSkeinResolver }).servers,
         egress,
@@ -136,11 +136,7 @@ export class Doctor {
         getFamily(self.dataPathAddress),
       ),
     ]);
-    return [
-      ...results.flat(),
-      ...(conntrackTable === true ? [probeConntrackTable()] : []),
-      ...findOversizedNetworks(desired, mtu),
-    ];
+    return [...results.flat(), probeConntrackTable(), ...findOversizedNetworks(desired, mtu)];
   }
 
   async #cleanUpRun(): Promise<void> {

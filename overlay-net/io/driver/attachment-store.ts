@@ -5,7 +5,8 @@ import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import { withoutEncryptionSecret } from "../../../model/network/encryption.ts";
 import { isDiskFullError } from "../../../model/node/full-disk.ts";
-import type { SelfItem } from "../../../model/task/assignment.ts";
+import type { Assignments, SelfItem } from "../../../model/task/assignment.ts";
+import { migrateNetworkRecord } from "./migration.ts";
 
 /** Maps an engine network to a swarm network or to the node's gateway network. */
 export type NetworkRecord =
@@ -18,8 +19,8 @@ export interface OverlayRecord {
   readonly vni: number;
   readonly isEncrypted?: boolean;
   readonly mtu?: number;
-  /** The gateway address with its prefix length. Absent in records that 0.1 stored. */
-  readonly gateway?: string;
+  /** The gateway address with its prefix length. */
+  readonly gateway: string;
   /** The gateways of the additional IPv4 subnets and the IPv6 subnet, with prefix lengths. */
   readonly moreGateways?: readonly string[];
   readonly ipv6?: { readonly gateway: string };
@@ -70,7 +71,7 @@ interface StateFileContent {
  * interface is missing.
  *
  * The engine keeps its networks after a power loss, so the network records are also written to networks.json, which is
- * fsynced. Older Skein versions write only attachments.json, so attachments.json may be newer than networks.json.
+ * fsynced. That write comes second, so attachments.json may be newer than networks.json.
  */
 export class AttachmentStore {
   readonly #directory: string;
@@ -96,6 +97,7 @@ export class AttachmentStore {
     // never refers to that network again.
     this.#networks = { ...syncedContent.networks, ...networks };
     this.#endpoints = new Map(Object.entries(endpoints));
+    this.migrate(new Map());
   }
 
   /**
@@ -172,6 +174,12 @@ export class AttachmentStore {
     this.#networks = withEntry(this.#networks, id, record);
     this.#write();
     await this.#networksWriter.request();
+  }
+
+  /** Call this before the records are used with new assignments. The next write stores the result. */
+  migrate(assignments: Assignments): void {
+    const entries = Object.entries(this.#networks);
+    this.#networks = Object.fromEntries(entries.map(([id, record]) => [id, migrateNetworkRecord(record, assignments)]));
   }
 
   /** Stores an endpoint's record. A full disk only delays the write, because the container must start anyway. */

@@ -1,6 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { Assignments, SelfItem } from "../../../model/task/assignment.ts";
-import { readGateway } from "../../compat/assignments.ts";
 import { findEngineNetwork } from "../../container-networking.ts";
 import { getNodeGateway } from "../../ipam/node-index.ts";
 import { planGatewayEndpoint } from "../../links/endpoint.ts";
@@ -111,12 +110,8 @@ export class Endpoints implements EndpointHandler {
           : [[mesh, { mesh, address, ...(ipv6Address && { ipv6Address }) }]],
     );
     const mtu = this.#dependencies.mtus.getMtu(network, self);
-    const uplink = { ...network, mtu, gateway: this.getGatewayAddress(network) };
+    const uplink = { ...network, mtu };
     await this.#dependencies.overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
-  }
-
-  getGatewayAddress(record: OverlayRecord): string {
-    return readGateway(record, this.#dependencies.assignments());
   }
 
   #requireSelf(): SelfItem {

@@ -32,8 +32,6 @@ export interface EndpointHandler {
   networkRemoved(network: NetworkRecord): Promise<void>;
   /** Returns the definition of the Docker network that contains the address, according to the latest assignments. */
   findNetworkByAddress(address: string): EngineNetworkInfo | undefined;
-  /** Returns the gateway address of an overlay network with its prefix length, or "" if the address is unknown. */
-  getGatewayAddress(network: OverlayRecord): string;
   /** Returns the address of the DNS server for containers. */
   resolver(): string;
 }
@@ -125,14 +123,13 @@ export function buildNetworkRecord({
   token.id(network);
   token.vni(vni);
   const mtu = Number(options[mtuOption]);
-  const gatewayCidr = formatGatewayCidr({ subnet, gateway });
   return {
     kind: "overlay",
     network: asId(network),
     vni,
     ...(requestsEncryption(options) && { isEncrypted: true }),
     ...(isMtu(mtu) && { mtu }),
-    ...(gatewayCidr !== "" && { gateway: gatewayCidr }),
+    gateway: formatGatewayCidr({ subnet, gateway }),
     ...(morePools.length > 0 && { moreGateways: morePools.map(formatGatewayCidr) }),
     ...(ipv6 !== undefined && { ipv6: { gateway: formatGatewayCidr(ipv6) } }),
   };
@@ -194,7 +191,7 @@ function buildRoutesVia(NextHop: string, ...subnets: readonly string[]): readonl
 
 function buildOverlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, handler: EndpointHandler): object {
   const { moreGateways = [], ipv6 } = network;
-  const first = handler.getGatewayAddress(network);
+  const first = network.gateway;
   const ownGateway =
     moreGateways.find((cidr) => contains(parseInterface(cidr), parseAddress(endpoint.address))) ?? first;
   // All subnets of a network share one bridge, so the other subnets are directly connected.

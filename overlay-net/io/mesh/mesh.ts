@@ -1,6 +1,5 @@
 import { getFamily } from "../../../base/ip/address.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
-import { legacyMac } from "../../compat/reply-path.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
 import { diffPeerTable, observePeerTable } from "../../links/peer-table.ts";
@@ -26,7 +25,6 @@ import { joinScripts } from "../../nft/script.ts";
 import { buildVxlanSenderAllowRules, type Tunnels, usesIpv6Underlay } from "../../nft/tunnel-rules.ts";
 import { createStaleHostFlowFilter } from "../../nft/udp-flow.ts";
 import { buildZoneRules, zoneTable } from "../../nft/zone-rules.ts";
-import { LegacyReplyPath } from "../compat/reply-path.ts";
 import { enableForwarding } from "../host/ip-forward.ts";
 import { getIpv6Sysctls, meshSysctls, setSysctls } from "../host/sysctl.ts";
 import { listInterfaces } from "../kernel/interfaces.ts";
@@ -68,13 +66,11 @@ export class Mesh {
   #udpPorts: string | undefined;
   readonly #zones: OptionalTable;
   readonly #retries: OptionalTable;
-  readonly legacyReplyPath: LegacyReplyPath;
 
   constructor(options: MeshOptions) {
     this.#options = options;
     this.#zones = new OptionalTable(options.host, zoneTable);
     this.#retries = new OptionalTable(options.host, retryTable);
-    this.legacyReplyPath = new LegacyReplyPath(options.host);
   }
 
   /**
@@ -123,7 +119,6 @@ export class Mesh {
 
   async remove(meshPool: string | undefined): Promise<void> {
     this.invalidate();
-    await this.legacyReplyPath.remove(meshPool);
     await this.#options.host.nft(hostTablesDeletionScript);
     await this.#zones.remove();
     await this.#retries.remove();
@@ -140,9 +135,7 @@ export class Mesh {
     setSysctls({ ...meshSysctls, ...getIpv6Sysctls(linkNames.mesh, needsIpv6Routing(desired)) });
     const found = await host.peers();
     // IPv6 neighbours are managed by Ipv6Router.
-    const neighbours = found.neighbours.filter(
-      ({ address = "", mac }) => getFamily(address) === 4 && mac !== legacyMac,
-    );
+    const neighbours = found.neighbours.filter(({ address = "" }) => getFamily(address) === 4);
     await host.change(
       diffPeerTable(observePeerTable({ ...found, neighbours }, meshLinks), getMeshPeers(desired), meshLinks),
     );

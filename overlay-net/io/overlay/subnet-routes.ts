@@ -10,8 +10,6 @@ import type { Overlay } from "./overlay.ts";
 export interface SubnetRoutesOptions {
   readonly store: AttachmentStore;
   getOverlay(network: OverlayRecord): Pick<Overlay, "enableRouting">;
-  /** The first gateway address with its prefix length; "" if it is unknown. */
-  getGatewayAddress(network: OverlayRecord): string;
   log(message: string, error?: unknown): void;
 }
 
@@ -69,7 +67,7 @@ export class SubnetRoutes {
     { id, sandbox, address }: { readonly id: string; readonly sandbox: string; readonly address: string },
     network: OverlayRecord,
   ): Promise<boolean> {
-    const gateways = [this.#options.getGatewayAddress(network), ...(network.moreGateways ?? [])];
+    const gateways = [network.gateway, ...(network.moreGateways ?? [])];
     if (gateways.includes("") || !isNamespace(sandbox)) return false;
     const stack = new NetworkStack(sandbox);
     try {

@@ -130,9 +130,6 @@ export class Storage {
     const description = {
       ...before,
       hostname,
-      hasImageStore: true,
-      hasStandby: true,
-      hasStandbySelection: true,
       engineLabels: { [volumeStoreLabel]: hostname },
     };
     this.#world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", description });

@@ -4,7 +4,7 @@ import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { getPools } from "../../../model/network/addressing.ts";
 import type { EngineNetwork } from "../../../model/network/container-networking.ts";
 import { localDrivers } from "../../../model/network/local.ts";
-import { removeIfAttachable } from "../compat/attachable-network.ts";
+import { removeIfAttachable } from "./attachable-network.ts";
 import { withConfigOnlyNetworkSettings, withNetworkName } from "./local-network.ts";
 import type { NetworkResponse } from "./responses.ts";
 

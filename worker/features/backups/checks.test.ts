@@ -54,7 +54,7 @@ describe("verification", () => {
       expect([path, (await node.run(job)).state]).toEqual([path, "failed"]);
       writeFileSync(file, content);
     }
-    expect(await node.run(job)).toMatchObject({ state: "complete", isUncached: true });
+    expect(await node.run(job)).toMatchObject({ state: "complete" });
     expect(readdirSync(`${node.directory}/state/temporary-caches`)).toEqual([]);
   });
 

@@ -299,7 +299,7 @@ export class BackupRunner {
           const result = await restoreBackup(item, job, repository, context);
           if (job.verifies === undefined) return result;
           await requireLastBackup(job.verifies.lastBackup, repository);
-          return { ...result, isUncached: true };
+          return result;
         }
         case "load":
           return await loadDump(item.runId, job, repository, context);

@@ -26,7 +26,7 @@ beforeEach(() => {
 afterEach(() => TestNode.closeAll());
 
 function createManager(...items: readonly AssignmentItem[]): ImageManager {
-  const self = { kind: "self", hasImageStore: true } as SelfItem;
+  const self = { kind: "self" } as SelfItem;
   const assignments = new Map([self, ...items].map((item) => [getItemKey(item), item]));
   node.assign(...items);
   return new ImageManager(

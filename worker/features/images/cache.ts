@@ -14,7 +14,6 @@ import {
 import { parseRegistryReference } from "../../../model/registry/reference.ts";
 import { listRegistryOrigins } from "../../../model/registry/settings.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
-import { leaderHasImageStore } from "../../compat/leader.ts";
 import type { Engine, PullRequest } from "../../engine/engine.ts";
 import type { CacheOutcome, PullStatus } from "../../io/images/manager.ts";
 import { SharedPull } from "../../io/images/shared-pull.ts";
@@ -136,7 +135,6 @@ export class ImageCache {
   async #addToStore(pull: PullContext): Promise<boolean> {
     const { task, signal, onStatus } = pull;
     const { assignments, call, waitFor } = this.#options;
-    if (!leaderHasImageStore(assignments())) return false;
     const { registry, path } = parseRegistryReference(task.spec.ContainerSpec.Image);
     const origins = listRegistryOrigins(registry, (await this.#engine.info()).registries, hasHttpsProxyConfigured());
     // The leader allows a download only for a task that is assigned to this node.

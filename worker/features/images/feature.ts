@@ -27,7 +27,6 @@ export function createImagesFeature(host: FeatureHost, { imageStoreDirectory }: 
       createSources: createImageSources(engine, store, { store, log, signal, assignments, waitFor, call }),
       keepCopy: (source) => store.keepCopy(source),
     },
-    describe: (description) => ({ ...description, hasImageStore: true }),
     update({ changes, isFirst }) {
       if (isFirst || changes.some(({ kind }) => kind === "image" || kind === "blob" || kind === "self"))
         store.update(assignments());

@@ -92,8 +92,7 @@ export class StandbySource {
       })),
       remappedRoot: await describeRemappedRoot(engine),
     };
-    // An older leader sends neither field, and gets no estimate.
-    const estimate = (ms: number) => (isLive || maxPauseMs !== undefined) && { expectedPauseMs: Math.ceil(ms) };
+    const estimate = (ms: number) => ({ expectedPauseMs: Math.ceil(ms) });
     const fingerprints = volumes.map(({ scan }) => scan.listing.fingerprint).join();
     if (this.#capture?.fingerprints === fingerprints)
       return { ...report, ...estimate(0), unchangedSince: this.#capture.id };

@@ -105,7 +105,6 @@ export class StandbyTarget {
     const emptyNames = names.filter((_, index) => source.volumes[index]?.isEmpty !== false);
     if (emptyNames.length === names.length) {
       await rejectEmptiedSource(storage, record, names);
-      // A leader of version 0.3 relies on this check.
       if (!mayBeEmpty)
         throw precondition(
           `volume ${names.join(", ")} is empty on the source: check that it is mounted at the right path`,

@@ -142,7 +142,6 @@ export class LeaderStream {
         description: encodeJson(description),
         dataPathAddress,
         topics,
-        incremental: true,
         ...this.#origin,
         ...inventoryFields,
       },

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -104,18 +104,7 @@ test("never writes a secret to disk", async () => {
   expect(readFileSync(file, "utf8")).not.toContain("opensesame");
 });
 
-test("writes the full state to worker.json only on a clean stop", async () => {
-  const { disk, save } = await openDisk();
-  const items = [sampleTask("t1"), config("c1", 5)];
-  await save(createState(items));
-  const read = (): unknown => JSON.parse(readFileSync(file, "utf8"));
-  expect(read()).toMatchObject({ version: 1, nodeId, assignments: [], reports: [], managers });
-  await disk.close();
-  expect(read()).toEqual({ ...createState(items), version: 1, nodeId, assignments: items });
-  expect(existsSync(journal)).toBe(false);
-});
-
-test("ignores the journal when an older version has rewritten worker.json in the meantime", async () => {
+test("loads the state from a worker.json that does not refer to the journal", async () => {
   await (await openDisk()).save(createState([sampleTask("t1")]));
   writeFileSync(file, JSON.stringify({ version: 1, nodeId, assignments: [sampleTask("t2")], reports: [], managers }));
   expect(await load()).toEqual({ ...createState([sampleTask("t2")]), reports: [], images: [] });
@@ -135,10 +124,7 @@ test("stores the proxy's routes separately and never writes its keys to disk", a
   await store.save();
   expect(await reload()).toEqual(state);
   expect(readFileSync(journal, "utf8")).not.toMatch(/PRIVATE|item:proxy/);
-  await store.close();
-  expect(await reload()).toEqual(state);
   expect(readFileSync(file, "utf8")).not.toContain("PRIVATE");
-  expect(JSON.parse(readFileSync(file, "utf8")).assignments).toEqual([sampleTask("t1")]);
   rmSync(memory, { recursive: true }); // Simulate a reboot, which clears the memory-backed directory.
   expect(await reload()).toEqual(createState([sampleTask("t1"), settings]));
 });
@@ -150,6 +136,4 @@ test("saves the rest of the state when the proxy's keys cannot be saved", async 
   store.setSource(() => createState([sampleTask("t1"), { kind: "proxyFile", id: "secret/site", content: "PRIVATE" }]));
   await expect(store.save()).rejects.toMatchObject({ code: "ENOTDIR" });
   expect(await load()).toEqual(createState([sampleTask("t1")]));
-  await expect(store.close()).rejects.toMatchObject({ code: "ENOTDIR" });
-  expect(JSON.parse(readFileSync(file, "utf8")).assignments).toEqual([sampleTask("t1")]);
 });

@@ -6,10 +6,10 @@ import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import type { Generation } from "../../../model/cluster/generation.ts";
-import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
-import { parseStateFile, type StateFile, toStoredItems } from "../../compat/state-file.ts";
+import { type Assignments, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
 import { Journal } from "./journal.ts";
 import { ProxyFileStore } from "./proxy-files.ts";
+import { parseStateFile, type StateFile, toStoredItems } from "./state-file.ts";
 
 /** The part of a worker's state that must be saved across restarts, because it cannot be recovered from the engine. */
 export interface SavedState {
@@ -27,16 +27,10 @@ export interface SavedState {
 }
 
 /**
- * The maximum size of the state that is written to worker.json when the worker stops. A larger state stays in the
- * journal, because worker.json is read as one string, and strings are limited to 512 MiB.
- */
-const maxFileBytes = 256 * 1024 * 1024;
-
-/**
  * Persists the worker's state. Secrets and the proxy's keys are never written to disk.
  *
- * While the worker runs, the state is in worker.journal, and each save appends only the changes. When the worker stops,
- * the state is moved back into worker.json. See worker/compat/state-file.ts for the reasons.
+ * The state is in worker.journal, and each save appends only the changes. worker.json has the few fields that are needed
+ * to find the managers.
  */
 export class StateStore {
   readonly #path: string;
@@ -51,8 +45,6 @@ export class StateStore {
    * has written the pointer.
    */
   #reference: string | undefined;
-  #isClosing = false;
-  #isStateInSingleFile = false;
 
   /** `proxyFileDirectory` must be on a memory-backed file system. If it is omitted, the proxy's keys are not stored. */
   constructor(stateDir: string, nodeId: NodeId, proxyFileDirectory?: string) {
@@ -100,20 +92,6 @@ export class StateStore {
     return this.#writer.request();
   }
 
-  /** Saves the state for the last time, in the format that all Skein versions can read. */
-  async close(): Promise<void> {
-    this.#isClosing = true;
-    try {
-      await this.save();
-    } catch (error) {
-      if (this.#isStateInSingleFile) throw error; // The state itself was saved. Only saving the proxy's keys failed.
-      // Fall back to the journal, because a nearly full disk may still have enough space to append the last changes.
-      this.#isClosing = false;
-      if (this.#reference !== undefined) await this.save();
-      throw error;
-    }
-  }
-
   /**
    * Saves the worker's state and the proxy's keys. They are on different file systems, so a failure to save one does
    * not prevent saving the other.
@@ -131,12 +109,6 @@ export class StateStore {
     const { assignments, reports, images, managers, listedManagers, generation, engineRun } = saved;
     const state = { ...toStoredItems(assignments), reports, images };
     const header = { version: 1, nodeId: this.#nodeId, managers, listedManagers, generation, engineRun } as const;
-    if (this.#isClosing && getTotalConfigBytes(state.assignments) <= maxFileBytes) {
-      await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
-      await this.#journal.remove();
-      this.#isStateInSingleFile = true;
-      return;
-    }
     // Write the journal first. The state in worker.json remains valid until that file is changed to refer to the
     // journal.
     await this.#journal.save(toJournalEntries(state));
@@ -149,10 +121,6 @@ export class StateStore {
 const emptyState: SavedState = { assignments: new Map(), reports: [], managers: [], images: [] };
 
 type JournalState = Required<Pick<StateFile, "assignments" | "reports" | "images">> & Pick<StateFile, "proxyItems">;
-
-function getTotalConfigBytes(items: readonly AssignmentItem[]): number {
-  return items.reduce((sum, item) => sum + (item.kind === "config" ? item.data.length : 0), 0);
-}
 
 function toJournalEntries({
   assignments,

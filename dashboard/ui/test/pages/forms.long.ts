@@ -103,7 +103,7 @@ test("creates a service in a stack, and escapes HTML in user-supplied text", asy
 test("opens a route's options from the route list, and saves them without changing the other route", async () => {
   planned.play("rm shop_proxy", "work"); // This service publishes port 443, which HTTP routes need.
   const { description, ...join } = joinCommand("m1", "manager");
-  await cluster.endpoint.manager.submit({ ...join, description: { ...description, hasRouteOptions: true } });
+  await cluster.endpoint.manager.submit({ ...join, description: { ...description } });
   const route = ["host=a.test", "port=80", "tls=off"];
   const labels = [...route, ...[...route, "path=/api", "max-body=1m"].map((label) => `api.${label}`)];
   await updateWeb(...labels.map((label) => `--label-add=skein.http.${label}`));

@@ -20,11 +20,6 @@ import { sendClusterState } from "./send-state.ts";
 const pollWaitMs = 2_000;
 const pollDelayMs = 250;
 const retryMs = 2_000;
-/**
- * If a node reports no backup support in this many consecutive polls, the leader assumes that the node does not support
- * backups. One poll is not enough, because a session lists no supported topics until the node's first message arrives.
- */
-const maxUnsupportedPolls = 20;
 
 /**
  * Polls the node for the result of the backup run's current step, and submits that result. Polling continues if the
@@ -39,7 +34,6 @@ export class StepPoller implements Job {
   readonly #port: LeaderPort;
   readonly #run: BackupRun;
   readonly #nodeId: NodeId;
-  #unsupportedPolls = 0;
   /**
    * The node session over which the cluster state was last sent. If the node restarts, it has a new session and the
    * state must be sent again.
@@ -61,16 +55,13 @@ export class StepPoller implements Job {
 
   /** Returns the command that records the node's reply, or undefined if there is nothing to record. */
   async #poll(signal: AbortSignal): Promise<BackupCommand | undefined> {
-    const { hostname, step } = this.#run;
+    const { step } = this.#run;
     const client = this.#port.queryClientOf(this.#nodeId);
-    const isSupported = client !== undefined && backupJobQuery.isSupportedBy(client);
-    this.#unsupportedPolls = client === undefined || isSupported ? 0 : this.#unsupportedPolls + 1;
+    // A session lists no topics until the node's first message arrives.
+    if (client === undefined || !backupJobQuery.isSupportedBy(client)) return undefined;
     // Only the node may fail the install step, because the leader cannot determine whether the volumes were left in a
     // usable state.
     const canFail = step !== "install";
-    if (this.#unsupportedPolls > maxUnsupportedPolls && canFail)
-      return this.#toFailure(`node ${hostname} does not support backups: upgrade skeind on that node`);
-    if (!isSupported) return undefined;
     try {
       return await this.#queryNode(client, signal);
     } catch (error) {

@@ -2,7 +2,6 @@ import { hasHttpsProxyConfigured, RegistryClient, RegistryError } from "../../..
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import { asObject } from "../../../../base/json.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { withRegistryBoundAuth } from "../../../../model/compat/services.ts";
 import {
   findTaskImage,
   getImageOwner,
@@ -64,7 +63,7 @@ export function checkStoredTag(view: View, service: Service): TagCheck | undefin
  */
 export async function checkRegistryTag(engine: Engine, service: Service, signal: AbortSignal): Promise<TagCheck> {
   const image = getTaggedName(getRequestedService(service).spec.TaskTemplate.ContainerSpec.Image);
-  const { registryAuth } = withRegistryBoundAuth(getRequestedService(service));
+  const { registryAuth } = service;
   const auth = registryAuth && getAuthForImage(registryAuth, image);
   const digest = await withTimeout(timeoutMs.head, signal, (limited) => sendHeadRequest(engine, image, auth, limited));
   if (digest !== undefined && !isNewDigest(service, digest)) return { kind: "known", digest };

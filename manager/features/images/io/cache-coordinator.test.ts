@@ -40,7 +40,7 @@ function changeLeader(): void {
 
 function addNode(name: string, architecture = "x86_64"): void {
   const command = joinCommand(name, "worker");
-  const description = { ...assertPresent(command.description, "a description"), architecture, hasImageStore: true };
+  const description = { ...assertPresent(command.description, "a description"), architecture };
   leader.mustRun({ ...command, description });
   leader.observe(nodeStatus(asId(name), "ready"));
 }

@@ -26,7 +26,6 @@ export class ImageScenario extends ScenarioRunner {
   constructor() {
     super();
     this.run("nodes w1 w2 w3 w4");
-    for (const { id } of [...this.world.state.nodes()]) this.describe(id, { hasImageStore: true });
   }
 
   describe(name: string, part: Partial<NodeDescription>): void {

@@ -1,5 +1,5 @@
 import type { View } from "../../../../model/cluster/view.ts";
-import { toAssignedRoute } from "../../../../model/compat/routes.ts";
+import { toAssignedRoute } from "../../../../model/http/assigned-route.ts";
 import type { IssuedCertificate } from "../../../../model/http/certificate.ts";
 import { listRouteReferences, type RouteReference } from "../../../../model/http/claims.ts";
 import { decodeContent } from "../../../../model/http/file-content.ts";

@@ -53,7 +53,7 @@ function parseMove(manager: ManagerBackend, { params, query }: Call): MoveComman
   const source = locateSlotData(view, service, slot ?? listVolumeSlots(view, service)[0] ?? 1);
   for (const id of source === undefined ? [nodeId] : [source, nodeId]) {
     if (!getChannelQuery(moveOperationChannel).isUnsupportedBy(manager.queryClientOf(id))) continue;
-    const reason = `node ${getNodeName(manager.view(), id)} cannot move volumes: upgrade skeind on that node, or unlock it`;
+    const reason = `node ${getNodeName(manager.view(), id)} cannot move volumes while it is locked: run "docker swarm unlock" on it`;
     throw new SkeinError("PRECONDITION", { reason });
   }
   return { kind: "moveService", id: service.id, nodeId, ...(slot && { slot }) };

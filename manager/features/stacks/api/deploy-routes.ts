@@ -5,8 +5,8 @@ import { flatMapPausably, mapPausably, type Pausable, stopOnAbort } from "../../
 import { splitPreviewStack } from "../../../../base/preview.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
-import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
 import { readDocument } from "../../../../model/parse/schema.ts";
+import { tolerateInvalidSpec } from "../../../../model/service/invalid-spec.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type {
   StackDeployResponse,

@@ -1,7 +1,6 @@
 import { getMaximum, omit } from "../../../../base/collections.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
-import { compareSpecsSafely } from "../../../../model/compat/services.ts";
 import { needsImageStore } from "../../../../model/image/lookup.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
@@ -9,6 +8,7 @@ import { dependsOnLabel } from "../../../../model/labels/stack.ts";
 import { isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import { isSameSpec } from "../../../../model/service/canonical-spec.ts";
+import { compareSpecsSafely } from "../../../../model/service/invalid-spec.ts";
 import { listRevisions } from "../../../../model/service/revision.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";

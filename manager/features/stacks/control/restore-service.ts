@@ -1,10 +1,10 @@
 import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
-import { compareSpecsSafely } from "../../../../model/compat/services.ts";
 import { withOlderRoutePorts } from "../../../../model/http/route-ports.ts";
 import { keepCurrentReplicas } from "../../../../model/labels/features/autoscaling.ts";
 import { getStartedAt, getStopCause, isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { getRequestedService, isHeld } from "../../../../model/release/hold.ts";
 import { isSameSpec } from "../../../../model/service/canonical-spec.ts";
+import { compareSpecsSafely } from "../../../../model/service/invalid-spec.ts";
 import { bindAuthToRegistry, isSameRegistry } from "../../../../model/service/registry-auth.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";

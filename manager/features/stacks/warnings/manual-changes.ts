@@ -1,7 +1,6 @@
 import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { acceptLabel, type Loss } from "../../../../model/cluster/loss.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { tolerateInvalidSpec } from "../../../../model/compat/services.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
 import { followLabel } from "../../../../model/labels/features/follow.ts";
@@ -9,6 +8,7 @@ import { recordedLabels } from "../../../../model/labels/stack.ts";
 import { isStopped, stoppedLabel } from "../../../../model/labels/stopped.ts";
 import { toCanonicalFields } from "../../../../model/service/canonical-spec.ts";
 import { imageLabel } from "../../../../model/service/compose-origin.ts";
+import { tolerateInvalidSpec } from "../../../../model/service/invalid-spec.ts";
 import { getMode } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { findChangedFields } from "../../../../model/service/spec-change.ts";

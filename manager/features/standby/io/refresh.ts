@@ -170,11 +170,7 @@ export class Refresh {
   }
 
   #rejectFutilePause({ expectedPauseMs }: StageReport): void {
-    if (this.#policy.mode === "live" && expectedPauseMs === undefined)
-      throw new Error(
-        `node ${getNodeName(this.#port.view(), this.#standby.from)} does not support skein.standby.mode=live: upgrade skeind on the node, or remove the label`,
-      );
-    const overrun = predictOverrun(this.#policy, this.#standby, expectedPauseMs ?? 0);
+    const overrun = predictOverrun(this.#policy, this.#standby, expectedPauseMs);
     if (overrun !== undefined) this.#failWithOverrun(overrun);
   }
 

@@ -9,7 +9,6 @@ import { blobDownloadChannel, blobUploadChannel } from "../../../../model/image/
 import type { Topics } from "../../../../model/node/query.ts";
 import { imageStoreQuery } from "../../../../model/parse/node-queries.ts";
 import type { Assignments } from "../../../../model/task/assignment.ts";
-import { leaderHasImageStore } from "../../../compat/leader.ts";
 import type { Log } from "../../../io/log.ts";
 import type { ChannelHandlers, ChannelOpener } from "../../../io/session/channels.ts";
 import { BlobStore, type BlobStoreOptions } from "./blob-store.ts";
@@ -109,7 +108,7 @@ export class NodeImageStore {
     const items = [...assignments.values()];
     const images = items.filter((item) => item.kind === "image");
     const blobs = [...images.flatMap((image) => image.blobs), ...items.filter((item) => item.kind === "blob")];
-    const canDeleteBlobs = leaderHasImageStore(assignments);
+    const canDeleteBlobs = assignments.has("self");
     this.#collector.setAssigned(canDeleteBlobs ? new Set(blobs.map(({ digest }) => digest)) : undefined);
     this.#images = new Map(images.map((image) => [image.digest, image]));
     this.#replicator.setTargets(images.filter(({ isTarget }) => isTarget));

@@ -111,7 +111,7 @@ export class TestNode {
   }
 
   assign(...items: readonly AssignmentItem[]): void {
-    const self = { kind: "self", hasImageStore: true } as SelfItem;
+    const self = { kind: "self" } as SelfItem;
     this.store.update(new Map([self, ...items].map((item) => [getItemKey(item), item])));
   }
 

@@ -1,6 +1,5 @@
 import { assertPresent } from "../../../../../../base/assert.ts";
 import { asId } from "../../../../../../base/id.ts";
-import { mapCapabilityFlags } from "../../../../../../model/compat/capabilities.ts";
 import type { IngressUpdateRequest } from "../../../../../../model/http/ingress.ts";
 import type { Node, NodeDescription, NodeSpec } from "../../../../../../model/node/node.ts";
 import { parseIngressUpdate } from "../../../../../../model/parse/ingress-update.ts";
@@ -17,7 +16,7 @@ export class TestSite {
   constructor() {
     for (const [name, address] of Object.entries(addresses)) {
       if (name !== "m1") this.world.mustRun(joinCommand(name, "worker"));
-      this.report(name, "ready", mapCapabilityFlags(true));
+      this.report(name, "ready", {});
       this.setAddress(name, address);
     }
     this.script.run("create web skein.http.host=shop.corp.test skein.http.port=80 skein.http.tls=off");

@@ -1,11 +1,9 @@
-// Compatibility: live nodes up to 0.3, which send, read and store routes in this format.
-
-import type { AssignedRoute } from "../http/proxy-items.ts";
-import type { HttpRoute } from "../http/route.ts";
+import type { AssignedRoute } from "./proxy-items.ts";
+import type { HttpRoute } from "./route.ts";
 
 /**
- * A route with options has an empty allow list, which denies all clients on a node that ignores the options. Nodes read
- * the real list with `getAllowList`.
+ * A route with options sends its allow list as `allowWithOptions`, and an empty `allow`, which denies all clients. Nodes
+ * of the previous version read only that field, so moving the list would open the route during an upgrade.
  */
 export function toAssignedRoute(route: HttpRoute): Omit<AssignedRoute, "backends"> {
   if (route.options === undefined) return route;

@@ -1,18 +1,11 @@
-// Compatibility: stored data up to 0.3, and a downgrade to that version.
+import type { Instant } from "../../../base/clock.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { Generation } from "../../../model/cluster/generation.ts";
+import { isProxyItem } from "../../../model/http/proxy-items.ts";
+import { withoutEncryptionSecret } from "../../../model/network/encryption.ts";
+import type { AssignmentItem, Assignments, TaskReport } from "../../../model/task/assignment.ts";
 
-import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
-import type { Generation } from "../../model/cluster/generation.ts";
-import { isProxyItem } from "../../model/http/proxy-items.ts";
-import { withoutEncryptionSecret } from "../../model/network/encryption.ts";
-import type { AssignmentItem, Assignments, TaskReport } from "../../model/task/assignment.ts";
-
-/*
- * The format of worker.json, which every version can read. While the state is in the journal, worker.json contains only
- * the managers' addresses. If an older Skein version starts after a crash, it finds no assignments in worker.json. It
- * therefore waits for the leader instead of acting on stale assignments.
- */
-
+/** The format of worker.json. */
 export interface StateFile {
   readonly version: 1;
   /**
@@ -25,18 +18,12 @@ export interface StateFile {
   readonly managers: readonly string[];
   readonly listedManagers?: readonly string[] | undefined;
   readonly generation?: Generation | undefined;
-  /** See `SavedState.engineRun`. Older versions ignore this field, and omit it when they write the file. */
+  /** See `SavedState.engineRun`. */
   readonly engineRun?: string | undefined;
-  /**
-   * Routes and proxy settings. They are stored separately from `assignments`, because older Skein versions do not
-   * support these items.
-   */
+  /** Routes and proxy settings. */
   readonly proxyItems?: readonly AssignmentItem[];
   readonly images?: readonly (readonly [string, Instant])[];
-  /**
-   * Set if the state is stored in the journal instead of this file. Older Skein versions ignore this field, and omit it
-   * when they write the file.
-   */
+  /** Set if the assignments, reports and images are in the journal instead of this file, as this version writes them. */
   readonly hasJournal?: true;
 }
 
@@ -53,8 +40,7 @@ export function parseStateFile(text: string): StateFile | undefined {
 }
 
 function toStoredItem(item: AssignmentItem): readonly AssignmentItem[] {
-  // Do not save image store assignments. The leader resends them in every session, and older versions do not support
-  // them.
+  // Do not save image store assignments. The leader resends them in every session.
   if (item.kind === "image" || item.kind === "blob") return [];
   if (item.kind === "secret" || item.kind === "proxyFile") return [];
   return [item.kind === "self" ? withoutEncryptionSecret(item) : item];

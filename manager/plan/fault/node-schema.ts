@@ -1,13 +1,10 @@
-// Compatibility: stored data up to 0.1.
-
-import type { Node } from "../node/node.ts";
+import type { Node } from "../../../model/node/node.ts";
 
 /** Validates a named value. Returns an error message, or undefined if the value is valid. */
 type Validator = (value: unknown, name: string) => string | undefined;
 
 /**
  * Returns an error for the first field of the node that has the wrong type. Only fields used for planning are checked.
- * Older versions stored node descriptions without validation.
  */
 export function findSchemaViolation(node: Node): string | undefined {
   return validateNode(node, "");

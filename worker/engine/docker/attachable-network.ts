@@ -1,8 +1,6 @@
-// Compatibility: stored data up to 0.1, in the Docker Engine.
-
 import { isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
-import type { NetworkResponse } from "../docker/responses.ts";
+import type { NetworkResponse } from "./responses.ts";
 
 /**
  * Removes the network if it is attachable, and returns whether it was removed. Older Skein versions created attachable

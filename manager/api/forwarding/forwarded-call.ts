@@ -1,5 +1,3 @@
-// Compatibility: live nodes up to 0.3, which forward requests in this format.
-
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { ForwardedRequest } from "../backend.ts";
 import type { Call } from "../call.ts";
@@ -9,8 +7,8 @@ import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
 export const callerHeader = "skein-caller";
 
 /**
- * The URL prefix for forwarded requests from non-admin clients. A leader without access control, which must not run
- * these requests as root, responds with 404.
+ * The URL prefix that identifies a non-admin client. A leader treats a request with neither this prefix nor
+ * `callerHeader` as its own, so a change of this format would give a viewer's request the admin role during an upgrade.
  */
 const nonAdminPrefix = "/skein/v1/as/";
 
