@@ -9,6 +9,7 @@ import { ingress } from "./ingress/feature.ts";
 import { logs } from "./logs/feature.ts";
 import { monitoring } from "./monitoring/feature.ts";
 import { moves } from "./moves/feature.ts";
+import { ports } from "./ports/feature.ts";
 import { previews } from "./previews/feature.ts";
 import { redundancy } from "./redundancy/feature.ts";
 import { releases } from "./releases/feature.ts";
@@ -35,6 +36,7 @@ export const features: readonly Feature[] = [
   stacks,
   addresses,
   checks,
+  ports,
   previews,
 ];
 

@@ -3,19 +3,20 @@ import { limits } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
 
 /**
- * Service label that restricts published ports to the given node addresses. By default, ports are published on all
- * nodes.
+ * Service label that restricts published ports to the given node addresses. By default, and with the value
+ * "all", ports are published on all addresses.
  */
 export const publishOnLabel = "skein.publish-on";
 
 /** Returns the addresses and subnets in the label, or undefined if the ports are published everywhere. */
 export function parsePublishOn(labels: Labels): readonly string[] | undefined {
-  return labels[publishOnLabel]?.split(",").map((part) => part.trim());
+  const text = labels[publishOnLabel] ?? "all";
+  return text === "all" ? undefined : text.split(",").map((part) => part.trim());
 }
 
-/** Returns whether every entry is an address or subnet, and therefore safe to use in nftables rules. */
+/** Returns whether the value is "all", or has only addresses and subnets, which are safe to use in nftables rules. */
 export function isValidPublishOn(text: string): boolean {
-  return text.split(",").every((part) => isAddressOrSubnet(part.trim()));
+  return text === "all" || text.split(",").every((part) => isAddressOrSubnet(part.trim()));
 }
 
 function isAddressOrSubnet(text: string): boolean {

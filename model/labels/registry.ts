@@ -129,7 +129,7 @@ const rules: ReadonlyMap<string, LabelRule> = new Map(
     [publishIpv6Label]: createEnumRule("auto", "relay"),
     [takePortsLabel]: createEnumRule("true", "false"),
     [publishOnLabel]: {
-      expected: "a list of node addresses or subnets such as 127.0.0.1,10.0.0.0/8",
+      expected: "a list of node addresses or subnets such as 127.0.0.1,10.0.0.0/8, or all",
       accepts: isValidPublishOn,
     },
     [minAvailableLabel]: {

@@ -74,7 +74,7 @@ export function volumeMoves(words: readonly string[]): Benchmark {
 async function createDatabase(scale: number): Promise<void> {
   await lab.load((await buildDatabaseImage()).path);
   await engine("w1", "volume", "create", volume);
-  const options = `--no-resolve-image --name ${service} --mount src=${volume},dst=/data --publish ${port}:5432 --stop-grace-period 2m`;
+  const options = `--no-resolve-image --name ${service} --mount src=${volume},dst=/data --publish ${port}:5432 --label skein.publish-on=all --stop-grace-period 2m`;
   const command = [databaseImage, "start-postgres", "-c", "max_wal_size=64MB"];
   await docker("m1", "service", "create", "-d", ...options.split(" "), "--constraint", "node.hostname==w1", ...command);
   await query("w1", service, "create table acks (id int)");

@@ -63,6 +63,9 @@ test("restricts published ports to a host address when every port specifies that
   expect(answered('"127.0.0.1:80:80", { target: 81, host_ip: 127.0.0.1 }')).toBe("127.0.0.1");
   expect(answered('"127.0.0.1:80:80", "81:81"')).toBeUndefined();
   expect(answered('"0.0.0.0:80:80"')).toBeUndefined();
+  expect(answered('"0.0.0.0:5432:5432", "80:80"')).toBe("all");
+  expect(answered('"0.0.0.0:5432:5432", "6379:6379"')).toBeUndefined();
+  expect(answered('"0.0.0.0:80:80", "5432:5432"')).toBeUndefined();
   const file = (address: string) => `services: { web: { image: a, ports: ["${address}:8${address.length}:80"] } }`;
   const files = ["127.0.0.1", "10.0.0.1"].map((address) => ({ name: address, text: file(address) }));
   const { warnings } = loadCompose({ files, directory: "/", variables: {}, readText: () => "" });

@@ -1,4 +1,7 @@
+import { omit } from "../../../base/collections.ts";
 import { isIpv4 } from "../../../base/ip/address.ts";
+import { publishOnLabel } from "../../../model/labels/load-balancing.ts";
+import { isDatabasePort } from "../../../model/network/database-ports.ts";
 import { parsePortShortSyntax } from "../../service/spec/publish.ts";
 import { consumeBudget } from "../load/parse-budget.ts";
 import { addError, childLocation, fail, recordLocation, type SourceLocation, warn } from "../source-location.ts";
@@ -31,7 +34,7 @@ const portLongSyntax = record({
 export const ports: Parser<readonly Port[]> = (value, location) =>
   listOf(parsePortEntry)(value, location).flatMap((entryPorts, index) => {
     const at = childLocation(location, index);
-    return entryPorts.map((port) => recordLocation(port, at));
+    return entryPorts.map((port) => recordLocation(omitDefaultAddress(port), at));
   });
 
 /**
@@ -59,10 +62,21 @@ function parsePortEntry(value: unknown, location: SourceLocation): readonly Port
   }));
 }
 
-/** Returns the address to publish on, or undefined for all addresses. */
+const allAddresses = "0.0.0.0";
+
+/** Only the port of a database needs the request for all addresses. */
+function omitDefaultAddress(port: Port): Port {
+  return port.host_ip === allAddresses && !isDatabasePort(port.target ?? 0) ? omit(port, ["host_ip"]) : port;
+}
+
+function isRestricted({ host_ip: address = allAddresses }: Port): boolean {
+  return address !== allAddresses;
+}
+
 function parseHostIp(input: string, location: SourceLocation): string | undefined {
   const address = input.replace(/^\[(.*)\]$/, "$1");
-  if (["", "0.0.0.0", "::"].includes(address)) return undefined;
+  if (address === "") return undefined;
+  if (address === "::") return allAddresses;
   return findIpFamily(address) === 0
     ? fail(location, `invalid host IP "${input}": expected an address such as 127.0.0.1`)
     : address;
@@ -77,11 +91,11 @@ type PortLocator = (port: Port) => SourceLocation;
  * with the specific address is redundant.
  */
 export function selectPublishablePorts(all: readonly Port[], locate: PortLocator): readonly Port[] {
-  const unrestrictedPorts = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));
-  const restrictedPorts = all.filter((port) => port.host_ip !== undefined && !unrestrictedPorts.has(formatPort(port)));
+  const unrestrictedPorts = new Set(all.filter((port) => !isRestricted(port)).map(formatPort));
+  const restrictedPorts = all.filter((port) => isRestricted(port) && !unrestrictedPorts.has(formatPort(port)));
   if (unrestrictedPorts.size > 0) {
     warnPerEntry(restrictedPorts, locate, (address) => formatPortNotPublishedWarning(address, "all addresses"));
-    return all.filter((port) => port.host_ip === undefined);
+    return all.filter((port) => !isRestricted(port));
   }
   return selectPortsWithSameAddresses(restrictedPorts, locate);
 }
@@ -153,6 +167,8 @@ export function deduplicatePorts(ports: readonly Port[]): readonly Port[] {
 
 /** Returns the label that restricts published ports to their host addresses. */
 export function getAddressLabels(published: readonly Port[] = []): Readonly<Record<string, string>> {
-  const addresses = getHostAddresses(published);
-  return addresses.length === 0 ? {} : { "skein.publish-on": addresses.join() };
+  if (published.some(isRestricted)) return { [publishOnLabel]: getHostAddresses(published).join() };
+  const databasePorts = published.filter(({ target = 0 }) => isDatabasePort(target));
+  const isRequested = databasePorts.length > 0 && databasePorts.every(({ host_ip }) => host_ip === allAddresses);
+  return isRequested ? { [publishOnLabel]: "all" } : {};
 }

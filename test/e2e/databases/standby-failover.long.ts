@@ -148,7 +148,7 @@ describe.each(fileSystems)("on %s", (type) => {
     };
     await create(
       "pg",
-      "--publish 15432:5432 --update-monitor 1s --health-cmd pg_isready --health-interval 1s --health-retries 60",
+      "--publish 15432:5432 --label skein.publish-on=all --update-monitor 1s --health-cmd pg_isready --health-interval 1s --health-retries 60",
       // PostgreSQL then reuses its WAL segments, as it does in a database that has run for longer.
       ...["start-postgres", "-c", "max_wal_size=8MB"],
     );

@@ -98,7 +98,11 @@ async function checkSqlite(host: string): Promise<void> {
 }
 
 test("keeps every acknowledged PostgreSQL transaction across a move and a drain", async () => {
-  await create("pg", ["--publish", "15432:5432", "--label", "skein.volume-move=on"], []);
+  await create(
+    "pg",
+    ["--publish", "15432:5432", "--label", "skein.publish-on=all", "--label", "skein.volume-move=on"],
+    [],
+  );
   await query("w1", "pg", "create table acks (id int primary key); create extension amcheck");
   writer = new PostgresWriter(lab.host("m1").address, 15_432);
   await writer.waitForWrites(200);

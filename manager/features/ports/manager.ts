@@ -1,0 +1,39 @@
+import { invalid } from "../../../base/error.ts";
+import { publishOnLabel } from "../../../model/labels/load-balancing.ts";
+import { switchLabel } from "../../../model/labels/takeover.ts";
+import { describeDatabasePort, listOpenDatabasePorts } from "../../../model/network/database-ports.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { PortConfig, ServiceSpec } from "../../../model/service/spec.ts";
+import type { ManagerFeature, ServiceCheck } from "../feature.ts";
+
+export const managerFeature: ManagerFeature = {
+  commands: {},
+  checkService: (_, spec, check) => {
+    rejectNewDatabasePort(spec, check);
+    return [];
+  },
+};
+
+function rejectNewDatabasePort(spec: ServiceSpec, { service, isRollback }: ServiceCheck): void {
+  // A rollback is never rejected, and `skein takeover` moves ports that Swarm has already published.
+  if (isRollback === true || [spec, service?.spec].some((each) => each?.Labels[switchLabel] !== undefined)) return;
+  const added = listOpenDatabasePorts(spec).find((port) => !isAlreadyOpen(service, port));
+  if (added === undefined) return;
+  const mapping = `${added.PublishedPort || added.TargetPort}:${added.TargetPort}`;
+  throw invalid(
+    `service ${spec.Name}: ${describeDatabasePort(added)} needs an explicit address, because a published port is reachable from the internet, even through a host firewall. ` +
+      `Other services reach it without a published port, and so does skein port-forward. To publish it, set the service label ${publishOnLabel} to 127.0.0.1, a subnet or "all". ` +
+      `skein stack deploy also accepts "127.0.0.1:${mapping}" and "0.0.0.0:${mapping}", but docker stack deploy drops that address`,
+  );
+}
+
+function isAlreadyOpen(service: Service | undefined, { TargetPort, PublishedPort = 0, Protocol }: PortConfig): boolean {
+  if (service === undefined || (service.spec.Labels[publishOnLabel] ?? "all") !== "all") return false;
+  // The endpoint has the number that the managers chose for a port without a number.
+  return [...(service.spec.EndpointSpec?.Ports ?? []), ...service.endpoint.ports].some(
+    (open) =>
+      open.TargetPort === TargetPort &&
+      (open.Protocol ?? "tcp") === (Protocol ?? "tcp") &&
+      (open.PublishedPort ?? 0) === PublishedPort,
+  );
+}

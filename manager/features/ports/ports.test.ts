@@ -1,0 +1,51 @@
+import { beforeEach, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { findProblems } from "../../api/overview/problem.ts";
+import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+
+let scenario: ScenarioRunner;
+beforeEach(() => {
+  scenario = new ScenarioRunner();
+});
+
+const refusal = "needs an explicit address";
+const getService = () => assertPresent(scenario.world.state.serviceByName("db"), "db");
+const listAlerts = (): readonly string[] =>
+  findProblems(scenario.world.state, scenario.world.now)
+    .filter(({ id }) => id.startsWith("database-port/"))
+    .map(({ title }) => title);
+
+test.each(["5432:5432", "16379:6379", "0:3306", "27017:27017:host"])("rejects the new port %s", (port) => {
+  expect(scenario.run(`create db port=${port}`)).toContain(refusal);
+  expect(scenario.world.state.serviceByName("db")).toBeUndefined();
+  scenario.run("create db port=8080:80");
+  expect(scenario.run(`update db port=${port}`)).toContain(refusal);
+  expect(getService().endpoint.ports).toHaveLength(1);
+});
+
+test.each(["all", "127.0.0.1"])("publishes a database without an alert when the address is %s", (address) => {
+  scenario.run(`create db port=5432:5432 skein.publish-on=${address}`);
+  expect(getService().endpoint.ports).toMatchObject([{ PublishedPort: 5432 }]);
+  expect(listAlerts()).toEqual([]);
+});
+
+function removeAddress(): unknown {
+  const { id, meta, spec } = getService();
+  const command = { id, version: meta.version, spec: { ...spec, Labels: {} }, rollback: false };
+  return scenario.world.turn([{ kind: "updateService", registryAuthFrom: "spec", ...command }]).results[0];
+}
+
+test("rejects an update that drops the address of a private port", () => {
+  scenario.run("create db port=5432:5432 skein.publish-on=127.0.0.1");
+  expect(removeAddress()).toBeInstanceOf(Error);
+  expect(getService().spec.Labels).toEqual({ "skein.publish-on": "127.0.0.1" });
+});
+
+test("keeps an open port open with an alert, but rejects another port", () => {
+  scenario.run("create db port=5432:5432 skein.publish-on=all");
+  removeAddress();
+  scenario.run("update db image=db:2");
+  expect(getService().spec.TaskTemplate.ContainerSpec.Image).toBe("db:2");
+  expect(listAlerts()).toEqual(["db publishes port 5432 (PostgreSQL) on all addresses"]);
+  expect(scenario.run("update db port=6379:6379")).toContain(`port 6379 (Redis) ${refusal}`);
+});
