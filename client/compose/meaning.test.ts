@@ -113,14 +113,16 @@ describe("route options", () => {
   ])("%s is removed by off, but not by an empty or unset variable", (key, VALUE) => {
     const file = route(`${key}: $VALUE`);
     expect(load(file, { VALUE, USERS: "a:b" }).labels).toHaveProperty([`skein.http.${key}`]);
-    expect(load(file, { VALUE: "off" }).labels).toEqual(openLabels);
+    const off = key === "rate-limit" ? {} : { [`skein.http.${key}`]: "off" };
+    expect(load(file, { VALUE: "off" }).labels).toEqual({ ...openLabels, ...off });
     for (const variables of [{}, { VALUE: "" }]) expect(() => load(file, variables)).toThrow('set it to "off"');
   });
 
   test("off in a later file removes forward-auth together with its headers", () => {
-    expect(load([route("forward-auth: sso/, forward-auth-headers: A"), route("forward-auth: off")]).labels).toEqual(
-      openLabels,
-    );
+    expect(load([route("forward-auth: sso/, forward-auth-headers: A"), route("forward-auth: off")]).labels).toEqual({
+      ...openLabels,
+      "skein.http.forward-auth": "off",
+    });
   });
 
   test.each([

@@ -1,4 +1,5 @@
 import { invalid, SkeinError } from "../../base/error.ts";
+import { withKeptOpenLabels } from "../../model/http/kept-open.ts";
 import type { Network } from "../../model/network/network.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
@@ -17,7 +18,7 @@ export function resolveSpec(view: IndexedView, spec: ServiceSpec, service: Servi
   requireUsableRoutes(view, spec, service);
   const { Networks, TaskTemplate } = spec;
   return {
-    ...spec,
+    ...withKeptOpenLabels(spec, service),
     TaskTemplate: {
       ...TaskTemplate,
       ...(TaskTemplate.Networks === undefined ? {} : { Networks: resolveNetworks(view, TaskTemplate.Networks) }),

@@ -5,7 +5,7 @@ import { optionKeys, parseBoolean, parseRouteOptions, type RouteOptions } from "
 
 /**
  * The labels of a service's first route have the form "skein.http.KEY". Each additional route has a name, and uses
- * "skein.http.NAME.KEY". Routes do not inherit settings from each other.
+ * "skein.http.NAME.KEY". A route inherits only its access restrictions (`inherited-access.ts`).
  */
 export const httpLabelPrefix = "skein.http.";
 
@@ -27,6 +27,12 @@ type RouteKey = (typeof routeKeys)[number];
 
 /** The keys that restrict who can reach a route. */
 export const accessKeys = ["allow", "auth", "forward-auth"] as const;
+export type AccessKey = (typeof accessKeys)[number];
+
+/** Whether the value of an access key restricts the route. `inherit` means the same as an absent label. */
+export function isRestriction(value: string | undefined): value is string {
+  return value !== undefined && value !== "off" && value !== "inherit";
+}
 
 export type RouteTls =
   | { readonly kind: "auto" | "internal" | "off" }
@@ -133,6 +139,7 @@ function parseRoute(name: string, labels: Labels, parseHostList: typeof parseHos
     parse: (text: string) => Value | undefined,
   ): Value | undefined => {
     const text = labels[getRouteLabel(name, key)];
+    if (accessKeys.some((each) => each === key) && !isRestriction(text)) return undefined;
     const value = text === undefined ? undefined : parse(text);
     if (text !== undefined && value === undefined) fail(key, `${JSON.stringify(text)} is not ${expected}`);
     return value;

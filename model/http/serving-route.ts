@@ -1,7 +1,15 @@
 import { isInRange, parseIpRange } from "../../base/ip/range.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { getCoveringWildcard } from "./claims.ts";
-import { accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes } from "./route.ts";
+import { findAccessSources, indexAccessSettings } from "./inherited-access.ts";
+import {
+  type AccessKey,
+  accessKeys,
+  getRouteLabel,
+  type HttpRoute,
+  isRestriction,
+  parseStoredRoutes,
+} from "./route.ts";
 import { RouteIndex, type RouteUrl } from "./route-index.ts";
 
 export interface LabeledRoute {
@@ -29,13 +37,14 @@ export function hasUrl(route: HttpRoute, host: string, path: string): boolean {
 }
 
 interface WeakenedUrl extends RouteUrl {
+  /** The route that sets the lost restriction. The URL can belong to a route below it. */
   readonly source: LabeledRoute;
   readonly fallback: LabeledRoute;
 }
 
 /**
- * Returns the URLs that a route protects, and that a less restricted route serves once the routes `before` are replaced
- * by the routes `after`. The `others` do not change.
+ * Returns the URLs that lose an own or inherited restriction once the routes `before` are replaced by the routes
+ * `after`. The `others` do not change.
  */
 export function listWeakenedUrls(
   before: readonly LabeledRoute[],
@@ -43,16 +52,22 @@ export function listWeakenedUrls(
   others: readonly LabeledRoute[],
 ): readonly WeakenedUrl[] {
   const describe = ({ labels, route }: LabeledRoute): string =>
-    JSON.stringify([route.hosts, route.path, listAccessLabels(labels, route.name)]);
+    JSON.stringify([route.hosts, route.path, accessKeys.map((key) => labels[getRouteLabel(route.name, key)])]);
   const isSame = before.length === after.length && before.map(describe).join() === after.map(describe).join();
   if (isSame) return [];
   const [old, updated] = [new RouteIndex([...before, ...others]), new RouteIndex([...after, ...others])];
+  const oldSettings = indexAccessSettings([...before, ...others]);
+  const newSettings = indexAccessSettings([...after, ...others]);
   const added = new RouteIndex(after);
   const weakened: WeakenedUrl[] = [];
   const check = (source: LabeledRoute, urls: Iterable<RouteUrl>): void => {
     for (const { host, path } of urls) {
-      const fallback = old.find(host, path) === source ? updated.find(host, path) : undefined;
-      if (fallback !== undefined && isLessRestricted(fallback, source)) weakened.push({ host, path, source, fallback });
+      const [current, fallback] = [old.find(host, path), updated.find(host, path)];
+      if (current === undefined || fallback === undefined) continue;
+      const keys = [...findAccessSources(oldSettings, current, host)].filter(([, each]) => each === source);
+      const successors = keys.length === 0 ? undefined : findAccessSources(newSettings, fallback, host);
+      if (keys.some(([key]) => lacksRestriction(successors?.get(key), source, key)))
+        weakened.push({ host, path, source, fallback });
     }
   };
   for (const source of before.filter(isProtected)) check(source, updated.listUrls(source.route));
@@ -67,17 +82,19 @@ export function listWeakenedUrls(
   return weakened;
 }
 
+function lacksRestriction(successor: LabeledRoute | undefined, source: LabeledRoute, key: AccessKey): boolean {
+  return successor === undefined || getMissingKeys(successor, source).includes(key);
+}
+
+/** Whether the route itself sets a restriction. */
 export function isProtected({ labels, route }: LabeledRoute): boolean {
   return listAccessLabels(labels, route.name).length > 0;
 }
 
-export function listAccessLabels(
-  labels: Labels,
-  name: string,
-): readonly (readonly [(typeof accessKeys)[number], string])[] {
+export function listAccessLabels(labels: Labels, name: string): readonly (readonly [AccessKey, string])[] {
   return accessKeys.flatMap((key) => {
     const value = labels[getRouteLabel(name, key)];
-    return value === undefined ? [] : [[key, value] as const];
+    return isRestriction(value) ? [[key, value] as const] : [];
   });
 }
 
@@ -98,14 +115,18 @@ export function listMissingRestrictions(
  * authentication endpoint.
  */
 export function isLessRestricted(other: LabeledRoute, route: LabeledRoute): boolean {
-  // A check compares the same two routes for each of their hosts, and comparing allow lists is slow.
-  const results = comparisons.get(route) ?? new WeakMap<LabeledRoute, boolean>();
-  const result = results.get(other) ?? listMissingRestrictions(other.labels, other.route.name, route).length > 0;
-  comparisons.set(route, results.set(other, result));
-  return result;
+  return getMissingKeys(other, route).length > 0;
 }
 
-const comparisons = new WeakMap<LabeledRoute, WeakMap<LabeledRoute, boolean>>();
+function getMissingKeys(other: LabeledRoute, route: LabeledRoute): readonly AccessKey[] {
+  // A check compares the same two routes for each of their hosts, and comparing allow lists is slow.
+  const results = comparisons.get(route) ?? new WeakMap<LabeledRoute, readonly AccessKey[]>();
+  const keys = results.get(other) ?? listMissingRestrictions(other.labels, other.route.name, route).map(([key]) => key);
+  comparisons.set(route, results.set(other, keys));
+  return keys;
+}
+
+const comparisons = new WeakMap<LabeledRoute, WeakMap<LabeledRoute, readonly AccessKey[]>>();
 
 /** Whether every block of the allow list is within one of the `others`. */
 function isNarrower(allowList: string, others: readonly string[]): boolean {

@@ -98,6 +98,8 @@ export interface Service {
   readonly follow?: FollowState;
   /** Absent if no deploy has recorded the compose file of the service. */
   readonly composeFile?: ComposeOrigin;
+  /** The access labels that an upgrade has set to `off`, and that deploys keep. */
+  readonly keptOpenLabels?: readonly string[];
   readonly restrictedNames?: readonly RestrictedName[];
   /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;

@@ -1,4 +1,5 @@
 import { flatMapPausably, type Pausable } from "../../base/pausable.ts";
+import { findAccessSources, indexAccessSettings } from "../http/inherited-access.ts";
 import { getReservationName, isReservation } from "../http/reservation.ts";
 import { getRouteLabel } from "../http/route.ts";
 import { RouteIndex } from "../http/route-index.ts";
@@ -25,8 +26,15 @@ export function* listReservations(
   const before = new RouteIndex(yield* listNamedRoutes(existing.filter((spec) => !isReservation(spec))));
   const routes = yield* listNamedRoutes(specs);
   const after = new RouteIndex(routes);
+  const settings = indexAccessSettings(routes);
   const isExposed = (source: NamedRoute, host: string, path: string): boolean => {
-    if (after.find(host, path) !== source) return false;
+    const serving = after.find(host, path);
+    // A new route of another service would be public until the route exists from which it inherits.
+    if (serving !== undefined && serving !== source && serving.name !== source.name) {
+      const inherits = [...findAccessSources(settings, serving, host).values()].includes(source);
+      return inherits && before.find(host, source.route.path) === undefined;
+    }
+    if (serving !== source) return false;
     const current = before.find(host, path);
     // The order of the handovers protects such a URL.
     if (current !== undefined && !isLessRestricted(current, source)) return false;
@@ -60,7 +68,10 @@ export function* listUnusedReservations<Service extends { readonly Spec: NamedLa
   return services.filter(({ Spec }) => isReservation(Spec) && !neededNames.has(Spec.Name) && !names.has(Spec.Name));
 }
 
-function toReservation({ Name, Labels, TaskTemplate }: OrderedSpec, routes: readonly LabeledRoute[]): ReservationSpec {
+export function toReservation(
+  { Name, Labels, TaskTemplate }: OrderedSpec,
+  routes: readonly LabeledRoute[],
+): ReservationSpec {
   const copiedLabels = routes.flatMap(({ route }) =>
     (["host", "path", "port", "tls"] as const).map((key) => getRouteLabel(route.name, key)),
   );

@@ -1,4 +1,4 @@
-import { routeKeys } from "../../../model/http/route.ts";
+import { accessKeys, routeKeys } from "../../../model/http/route.ts";
 import { checkNames, checkSettings } from "../../../model/labels/checks.ts";
 import { findClosestWord } from "../../text/strings.ts";
 import { attempt, childLocation, fail, type SourceLocation, warn } from "../source-location.ts";
@@ -71,6 +71,8 @@ export function omitDisabledOptions<Service extends ServiceKeys>(service: Servic
 }
 
 function isDisabled(key: string, keys: Labels): boolean {
+  // The managers need the `off` of an access key, because it stops the inheritance from the route above.
+  if (accessKeys.some((each) => each === splitRouteKey(key)?.setting)) return false;
   const option = key.replace(/\.forward-auth-headers$/, ".forward-auth");
   return keys[option] === "off" && isRemovableOption(option);
 }

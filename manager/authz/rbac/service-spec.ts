@@ -4,6 +4,7 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { listNewReferences } from "../../../model/http/claims.ts";
 import { getIngressSecretNames } from "../../../model/http/ingress.ts";
+import { getInheritedAccess } from "../../../model/http/inherited-access.ts";
 import { type ForwardAuth, findAuthRoute } from "../../../model/http/route-options.ts";
 import { parseAffinity, stackLabel } from "../../../model/labels/affinity.ts";
 import { probeLabels } from "../../../model/labels/checks.ts";
@@ -116,8 +117,9 @@ function rejectPrivateAuthRoutes(caller: Caller, spec: ServiceSpec, { all, visib
     const { serviceName } = target;
     if (visible.serviceByName(serviceName) !== undefined || keptTargets.some((kept) => isSame(kept, target))) continue;
     const other = all.serviceByName(serviceName);
-    if (other === undefined || findAuthRoute(getServiceSettings(other.spec).routes, target)?.allow === undefined)
-      continue;
+    const route = other && findAuthRoute(getServiceSettings(other.spec).routes, target);
+    const parts = other && route ? getInheritedAccess(all.services()).apply(other.spec, route) : [];
+    if (parts.every(({ allow }) => allow === undefined)) continue;
     const fix = "its route has an allow list, so an admin must set forward-auth";
     throw permissionError(caller, `permission to authenticate with service ${serviceName} of another stack: ${fix}`);
   }

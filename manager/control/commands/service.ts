@@ -1,3 +1,4 @@
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import {
   createActionRoute,
   parseRevision,
@@ -19,9 +20,10 @@ import {
 import { describeRequestedSpec } from "../audit/describe.ts";
 import { done } from "../check.ts";
 import { gateService } from "../gate/service.ts";
+import { removeServiceAndCloseRoutes, removeUnneededReservations } from "../service/closed-routes.ts";
 import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
-import { createService, removeService, updateService } from "../service/service.ts";
+import { createService, updateService } from "../service/service.ts";
 import { shareImage } from "../service/share-image.ts";
 import { checkSharedNames } from "../service/shared-names.ts";
 import { recordComposeOrigin } from "../service/stack.ts";
@@ -63,7 +65,7 @@ export const serviceCommands = {
     routes: [{ method: "DELETE", path: "/services/:id", role: "deploy", parse: parseServiceId, respond: respondOk }],
     access: requireOwnService,
     audit: { table: "service", action: "service rm" },
-    apply: removeService,
+    apply: removeServiceAndCloseRoutes,
   },
   stopService: {
     routes: [

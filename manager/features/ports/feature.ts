@@ -1,6 +1,7 @@
 import type { Problem } from "../../../model/api/live.ts";
 import { publishOnLabel } from "../../../model/labels/load-balancing.ts";
 import { describeDatabasePort, listOpenDatabasePorts } from "../../../model/network/database-ports.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Feature } from "../feature.ts";
 
@@ -10,7 +11,8 @@ export const ports: Feature = {
   findServiceProblems: (_, service) => findOpenPortProblems(service),
 };
 
-function findOpenPortProblems({ id, spec, meta }: Service): readonly Problem[] {
+function findOpenPortProblems(service: Service): readonly Problem[] {
+  const { id, spec, meta } = getServingService(service);
   const [port] = listOpenDatabasePorts(spec);
   if (port === undefined) return [];
   return [

@@ -2,6 +2,7 @@ import { invalid } from "../../../base/error.ts";
 import { publishOnLabel } from "../../../model/labels/load-balancing.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { describeDatabasePort, listOpenDatabasePorts } from "../../../model/network/database-ports.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../../model/service/spec.ts";
 import type { ManagerFeature, ServiceCheck } from "../feature.ts";
@@ -30,7 +31,7 @@ function rejectNewDatabasePort(spec: ServiceSpec, { service, isRollback }: Servi
 function isAlreadyOpen(service: Service | undefined, { TargetPort, PublishedPort = 0, Protocol }: PortConfig): boolean {
   if (service === undefined || (service.spec.Labels[publishOnLabel] ?? "all") !== "all") return false;
   // The endpoint has the number that the managers chose for a port without a number.
-  return [...(service.spec.EndpointSpec?.Ports ?? []), ...service.endpoint.ports].some(
+  return [...(getRequestedService(service).spec.EndpointSpec?.Ports ?? []), ...service.endpoint.ports].some(
     (open) =>
       open.TargetPort === TargetPort &&
       (open.Protocol ?? "tcp") === (Protocol ?? "tcp") &&

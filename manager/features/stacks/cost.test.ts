@@ -184,20 +184,6 @@ test("reads a linear number of rows to update services with a protected path on 
   expect((await count(200)) / (await count(50))).toBeLessThan(5);
 });
 
-test.each([
-  ["open", { open: toRouteLine("/Admin/api/hooks") }, { admin: `${toRouteLine("/admin")} ${allow}` }],
-  ["protected", { admin: `${toRouteLine("/admin")} ${allow}` }, { open: toRouteLine("/Admin/api/hooks") }],
-])(
-  "warns about an open path within a protected path on a crowded host if the %s route is new",
-  async (_, added, old) => {
-    const { admin } = new StackCluster();
-    const file = { ...toFile(30, `replicas=0 ${toRouteLine("/p#")}`), ...old };
-    await admin.deploy(file);
-    const { Warnings } = await admin.deploy({ ...file, ...added }, { DryRun: true });
-    expect(Warnings.join()).toContain("/Admin/api/hooks is not protected by allow");
-  },
-);
-
 test("parses a linear number of image names to update services with release commands of different images", async () => {
   const count = (services: number): Promise<number> => {
     const file = toFile(services, "replicas=0 network= skein.release.command=true");

@@ -3,11 +3,12 @@ import { stateFormat } from "../../../model/cluster/cluster.ts";
 import type { Draft } from "../draft.ts";
 import { recordRepositories } from "./backup-target.ts";
 import type { StateMigration } from "./migration.ts";
+import { keepOpenRoutes } from "./open-routes.ts";
 import { recordOlderRoutePorts } from "./route-ports.ts";
 import { releaseReusedAddresses } from "./task-addresses.ts";
 
 /** Each migration sees the writes of the previous migrations. */
-const migrations: readonly StateMigration[] = [recordRepositories, releaseReusedAddresses, recordOlderRoutePorts];
+const migrations: readonly StateMigration[] = [recordRepositories, releaseReusedAddresses, recordOlderRoutePorts, keepOpenRoutes];
 
 /** Completes the migration of a format 1 state. Does nothing if a leader has already completed it. */
 export function migrateState(draft: Draft, now: Instant): void {

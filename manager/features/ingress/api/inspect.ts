@@ -6,6 +6,7 @@ import type { RouteCertificate, RouteInspection, RouteTask } from "../../../../m
 import type { View } from "../../../../model/cluster/view.ts";
 import { getCertificateId } from "../../../../model/http/certificate.ts";
 import { getCoveringWildcard } from "../../../../model/http/claims.ts";
+import { getInheritedAccess } from "../../../../model/http/inherited-access.ts";
 import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../../../../model/http/proxy-items.ts";
 import { getAllHosts, getRouteId, type HttpRoute } from "../../../../model/http/route.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
@@ -28,8 +29,11 @@ export function inspectUrl(view: View, url: string, now: Instant): RouteInspecti
   const names = [request.host, getCoveringWildcard(request.host)];
   const hasHost = (route: HttpRoute): boolean => getAllHosts(route).some((host) => names.includes(host));
   const services = listVisibleServices(view).filter((service) => getRoutes(service).some(hasHost));
+  const access = getInheritedAccess(services);
   // The content of a secret or config does not affect routing, so it is not read.
-  const built = services.map((service) => buildRouteItems(view, service, ({ name }) => ({ Name: name, Labels: {} })));
+  const built = services.map((service) =>
+    buildRouteItems(view, service, access, ({ name }) => ({ Name: name, Labels: {} })),
+  );
   const assignments = built.flatMap(({ item, files }) => [item, ...files.values()]);
   const { state } = buildProxyState(new Map(assignments.map((item) => [getItemKey(item), item])), new Set());
   const resolution = resolveRequest(state, request);
@@ -37,7 +41,8 @@ export function inspectUrl(view: View, url: string, now: Instant): RouteInspecti
 
   const items = built.map(({ item }) => item);
   const match = findMatch(items, resolution);
-  const route = match && summarizeRoutes(view, services, now).find(({ ID }) => ID === match.id);
+  const routeId = match?.id.split("/", 2).join("/");
+  const route = match && summarizeRoutes(view, services, now, request.host).find(({ ID }) => ID === routeId);
   const certificate = findCertificate(view, items, resolution);
   const isRejected = match !== undefined && !new ProxyReports(view).isServed(match.serviceId, match.route);
   const isExpired = certificate?.NotAfter !== undefined && Date.parse(certificate.NotAfter) <= now;

@@ -2,8 +2,17 @@ import type { Instant } from "../../../../base/clock.ts";
 import type { RouteCertificate, RouteStatus, RouteSummary } from "../../../../model/api/route-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getAuthServiceState, groupByAuthService } from "../../../../model/http/auth-service.ts";
+import { getCoveringWildcard } from "../../../../model/http/claims.ts";
+import { getInheritedAccess, type Inheritance } from "../../../../model/http/inherited-access.ts";
 import { describeKeptAccess, listKeptLabels } from "../../../../model/http/kept-access.ts";
-import { accessKeys, getRouteId, getRouteLabel, type HttpRoute, routeKeys } from "../../../../model/http/route.ts";
+import {
+  accessKeys,
+  getRouteId,
+  getRouteLabel,
+  type HttpRoute,
+  isRestriction,
+  routeKeys,
+} from "../../../../model/http/route.ts";
 import { describeMissingAuthRoute } from "../../../../model/http/route-options.ts";
 import { countReadyBackends, getClosedPorts, isRouteClosed } from "../../../../model/http/route-ports.ts";
 import { getRouteUrls } from "../../../../model/http/route-url.ts";
@@ -29,8 +38,13 @@ const maxProxyProblems = 5;
 /** The keys that have no field of their own in a summary. */
 const listedKeys = routeKeys.filter((key) => !["host", "port", "path", "tls", "redirect-from"].includes(key));
 
-/** Describes the routes of these services. */
-export function summarizeRoutes(view: View, services: readonly Service[], now: Instant): readonly RouteSummary[] {
+/** Describes the routes of these services. Inherited options can differ by host: `host` selects one, instead of the first. */
+export function summarizeRoutes(
+  view: View,
+  services: readonly Service[],
+  now: Instant,
+  host = "",
+): readonly RouteSummary[] {
   const routedServices = services.filter(({ spec }) => getServiceSettings(spec).routes.length > 0);
   if (routedServices.length === 0) return [];
   const reports = new ProxyReports(view);
@@ -42,6 +56,8 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
           `Route changes do not reach nodes that are down or locked, whose proxies may still serve an earlier configuration: reconnect or unlock ${formatHostnames(reports.staleNodes)}`,
         ];
   const protectedServices = groupByAuthService(view.services());
+  const access = getInheritedAccess(view.services());
+  const hostNames = [host, getCoveringWildcard(host)];
   const usedByOtherStacks = view.hiddenAuth?.listUsedServices();
   return routedServices.flatMap((service) => {
     const protectedNames = protectedServices.get(service.spec.Name);
@@ -60,7 +76,9 @@ export function summarizeRoutes(view: View, services: readonly Service[], now: I
       const keptLabels = listKeptLabels(service).filter((label) =>
         accessKeys.some((key) => label === getRouteLabel(route.name, key)),
       );
-      const options = listOptions(service, route);
+      const groups = access.list(service.spec, route);
+      const inherited = groups.find(({ hosts }) => hosts.some((each) => hostNames.includes(each))) ?? groups[0];
+      const options = listOptions(service, route, inherited);
       return {
         ID: getRouteId(service.id, route),
         Name: route.name,
@@ -118,10 +136,16 @@ function describeUnconfirmedBackends(service: Service, tasks: readonly Task[]): 
     : [];
 }
 
-function listOptions({ spec }: Service, { name }: HttpRoute): readonly (readonly [key: string, value: string])[] {
+function listOptions(
+  { spec }: Service,
+  route: HttpRoute,
+  inherited: Inheritance | undefined,
+): readonly (readonly [key: string, value: string])[] {
   return listedKeys.flatMap((key) => {
-    const value = spec.Labels[getRouteLabel(name, key)];
-    return value === undefined ? [] : [[key, value] as const];
+    const accessKey = accessKeys.find((each) => each === key);
+    const source = (accessKey && inherited?.sources.get(accessKey)) ?? { labels: spec.Labels, route };
+    const value = source.labels[getRouteLabel(source.route.name, key)];
+    return value === undefined || (accessKey !== undefined && !isRestriction(value)) ? [] : [[key, value] as const];
   });
 }
 

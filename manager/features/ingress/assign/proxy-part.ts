@@ -1,6 +1,12 @@
 import { asId, type NodeId, type ServiceId } from "../../../../base/id.ts";
 import { isIngressNode, isSelectedForIngress } from "../../../../model/http/ingress-node.ts";
+import {
+  affectsOtherRoutes,
+  getInheritedAccess,
+  type InheritedAccess,
+} from "../../../../model/http/inherited-access.ts";
 import type { DownNodeItem } from "../../../../model/http/proxy-items.ts";
+import { stackLabel } from "../../../../model/labels/affinity.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { FaultGuard } from "../../../assign/fault-guard.ts";
@@ -23,13 +29,16 @@ export class ProxyPart implements ProxyAssignments {
   /** The number of services that use each file. */
   readonly #fileUseCounts = new Map<string, number>();
   readonly #downNodes = new Map<NodeId, DownNodeItem>();
+  #access: InheritedAccess;
 
   constructor(view: IndexedView, guard: FaultGuard) {
     this.#guard = guard;
     for (const node of view.nodes()) guard.make(node, () => this.#setNode(node.id, node));
+    const routed = view.find("service", "trait", "routed");
+    this.#access = getInheritedAccess(routed);
     this.#refresh(
       view,
-      view.find("service", "trait", "routed").map(({ id }) => id),
+      routed.map(({ id }) => id),
     );
   }
 
@@ -42,6 +51,7 @@ export class ProxyPart implements ProxyAssignments {
     const { version } = this.#part;
     const serviceIds = new Set([...changedServices].filter((id) => this.#fileIdsByService.has(id)));
     let hasNewSelection = false;
+    const stacksWithNewAccess = new Set<string | undefined>();
     for (const change of changes) {
       if (change.table === "task") continue; // `changedServices` covers changes of the backends.
       this.#guard.make(change.row ?? change.before ?? change, () => {
@@ -50,8 +60,15 @@ export class ProxyPart implements ProxyAssignments {
           if (isIngressCandidate(change.row) !== isIngressCandidate(change.before)) hasNewSelection = true;
         } else if (change.table === "service") {
           if (getRoutes(change.row).length + getRoutes(change.before).length > 0) serviceIds.add(asId(change.id));
+          for (const { spec } of listAccessChanges(change.before, change.row))
+            stacksWithNewAccess.add(spec.Labels[stackLabel]);
         } else for (const { id } of findFileUsers(view, change)) serviceIds.add(id);
       });
+    }
+    if (stacksWithNewAccess.size > 0) {
+      const routed = view.find("service", "trait", "routed");
+      this.#access = getInheritedAccess(routed);
+      for (const { id, spec } of routed) if (stacksWithNewAccess.has(spec.Labels[stackLabel])) serviceIds.add(id);
     }
     this.#refresh(view, serviceIds);
     return this.#part.version !== version || (hasNewSelection && !this.#isEmpty);
@@ -93,6 +110,7 @@ export class ProxyPart implements ProxyAssignments {
     const { item, files } = buildRouteItems(
       view,
       service,
+      this.#access,
       (reference) => findReferencedSecretOrConfig(view, reference)?.spec,
     );
     this.#part.put(item);
@@ -119,6 +137,12 @@ export class ProxyPart implements ProxyAssignments {
       }
     }
   }
+}
+
+/** Returns the versions of a changed service from which other routes can inherit. */
+function listAccessChanges(before: Service | undefined, after: Service | undefined): readonly Service[] {
+  if (before?.spec.Labels === after?.spec.Labels && before?.removedAt === after?.removedAt) return [];
+  return [before ?? [], after ?? []].flat().filter(({ spec }) => affectsOtherRoutes(spec));
 }
 
 function findFileUsers(view: IndexedView, pair: RowChange): readonly Service[] {

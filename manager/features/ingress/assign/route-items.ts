@@ -3,6 +3,7 @@ import { toAssignedRoute } from "../../../../model/http/assigned-route.ts";
 import type { IssuedCertificate } from "../../../../model/http/certificate.ts";
 import { listRouteReferences, type RouteReference } from "../../../../model/http/claims.ts";
 import { decodeContent } from "../../../../model/http/file-content.ts";
+import type { InheritedAccess } from "../../../../model/http/inherited-access.ts";
 import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../../../model/http/proxy-items.ts";
 import { listRequiredCertificates } from "../../../../model/http/required-certificates.ts";
 import {
@@ -29,6 +30,7 @@ interface RouteItems {
 export function buildRouteItems(
   view: View,
   service: Service,
+  access: InheritedAccess,
   findSpec: (reference: RouteReference) => SecretOrConfigSpec | undefined,
 ): RouteItems {
   const files = new Map<string, ProxyFileItem>();
@@ -48,7 +50,7 @@ export function buildRouteItems(
     files.set(fileId, { kind: "proxyFile", id: fileId, content: decodeContent(spec) });
     if (reference.use === "tls") certificates.push(...reference.hosts.map((host) => ({ host, fileId })));
   }
-  return { item: { ...buildRoutes(view, service), certificates }, files };
+  return { item: { ...buildRoutes(view, service, access), certificates }, files };
 }
 
 const certificateFiles = new WeakMap<IssuedCertificate, ProxyFileItem>();
@@ -64,12 +66,11 @@ function getCertificateFile(id: string, issued: IssuedCertificate): ProxyFileIte
   return file;
 }
 
-function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificates"> {
+function buildRoutes(view: View, service: Service, access: InheritedAccess): Omit<RoutesItem, "certificates"> {
   const { id, meta, spec } = service;
   const allTasks = [...view.tasksOfService(id)];
-  const routes = getRoutes(service).map((route) => ({
-    ...toAssignedRoute(withServingBackendSettings(service, route)),
-    backends: selectRouteTasks(service, route, allTasks)
+  const routes = getRoutes(service).flatMap((route) => {
+    const backends = selectRouteTasks(service, route, allTasks)
       .flatMap((task) => {
         // The proxies track a port that was open before themselves, so they use it again even if there is no leader.
         const isUsable = task.status.closedPorts?.wasOpen === true || !isRouteClosed(service, route, task);
@@ -77,8 +78,11 @@ function buildRoutes(view: View, service: Service): Omit<RoutesItem, "certificat
         return port === undefined ? [] : toBackends(view, task, port);
       })
       .map(({ taskId, address, port }) => ({ taskId, address, port }))
-      .sort(compareByAddress),
-  }));
+      .sort(compareByAddress);
+    return access
+      .apply(spec, withServingBackendSettings(service, route))
+      .map((part) => ({ ...toAssignedRoute(part), backends }));
+  });
   const replicas =
     spec.Mode.Replicated === undefined
       ? Math.max(1, selectBackends(service, allTasks).length)

@@ -273,31 +273,3 @@ test("reports a route as degraded while an ingress node is down", () => {
     { Status: "degraded", Problems: [expect.stringMatching(/earlier configuration: reconnect or unlock w1$/)] },
   ]);
 });
-
-describe("a route below a protected route", () => {
-  const site = route("a.test", "allow=192.0.2.0/24");
-  const files = (...keys: string[]): string =>
-    ["host=a.test", "port=80", "path=/files", ...keys].map((key) => `skein.http.files.${key}`).join(" ");
-  const warning = "a.test/files is not protected by allow of a.test/";
-
-  test("gets a warning from the change that opens it, but not from later changes", () => {
-    expect(create("web", `${site} ${files()}`)).toContain(warning);
-    expect(update("web", `${site} ${files("sticky=true")}`)).toBe("ok");
-    expect(update("web", `${site} ${files("allow=0.0.0.0/0")}`)).toBe("ok");
-    expect(update("web", `${site} ${files()}`)).toContain(warning);
-  });
-
-  test.each([
-    [site, files()],
-    [files(), site],
-    [route("*.test", "allow=192.0.2.0/24"), files()],
-  ])("gets a warning if one service has %s, and the next has %s", (first, second) => {
-    expect(create("first", `${inStack("shop")} ${first}`)).not.toContain(warning);
-    expect(create("second", `${inStack("shop")} ${second}`)).toContain(warning);
-  });
-
-  test("gets no warning if it belongs to the authentication service", () => {
-    create("sso", `${inStack("shop")} ${files()}`);
-    expect(create("web", `${inStack("shop")} ${route("a.test", "forward-auth=sso/files")}`)).toBe("ok");
-  });
-});

@@ -2,7 +2,7 @@ import { invalid } from "../../../../base/error.ts";
 import { listNewReferences, proxyPorts } from "../../../../model/http/claims.ts";
 import { decodeContent } from "../../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
-import { accessKeys, getRouteLabel } from "../../../../model/http/route.ts";
+import { accessKeys, getRouteLabel, isRestriction } from "../../../../model/http/route.ts";
 import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/route-options.ts";
 import { listLabeledRoutes, listMissingRestrictions, listWeakenedUrls } from "../../../../model/http/serving-route.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
@@ -24,7 +24,6 @@ import {
   listUrlSharers,
 } from "../../../store/routes.ts";
 import { isRevisionStep, type ServiceCheck } from "../../feature.ts";
-import { listOpenRouteWarnings } from "./open-routes.ts";
 
 /**
  * Validates the HTTP routes of a spec returned by `resolveSpec`, and returns warnings. Conflicts within a stack are
@@ -49,7 +48,6 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(check.beforeRevision ?? draft)),
     ...(check.service ? listStaleProxyWarnings(draft, check.service, spec) : []),
     ...accessWarnings,
-    ...listOpenRouteWarnings(draft, spec, service),
   ];
 }
 
@@ -57,7 +55,7 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
 function listStaleProxyWarnings(draft: Draft, before: Service, after: ServiceSpec): readonly string[] {
   const changedLabel = getServiceSettings(after)
     .routes.flatMap(({ name }) => accessKeys.map((key) => getRouteLabel(name, key)))
-    .find((label) => after.Labels[label] !== undefined && after.Labels[label] !== before.spec.Labels[label]);
+    .find((label) => isRestriction(after.Labels[label]) && after.Labels[label] !== before.spec.Labels[label]);
   const nodes = changedLabel === undefined ? [] : listIngressNodes(draft).filter(isDownOrLocked);
   if (nodes.length === 0) return [];
   return [
@@ -120,7 +118,7 @@ function listAccessWarnings(
   const removed = getServiceSettings(after).routes.flatMap(({ name, hosts }) =>
     accessKeys
       .map((key) => getRouteLabel(name, key))
-      .filter((label) => service.spec.Labels[label] !== undefined && after.Labels[label] === undefined)
+      .filter((label) => isRestriction(service.spec.Labels[label]) && !isRestriction(after.Labels[label]))
       .map((label) => [label, hosts[0]] as const),
   );
   const lost = weakened.flatMap(({ host, source, fallback }) =>

@@ -1,0 +1,156 @@
+import type { Labels } from "../cluster/meta.ts";
+import { stackLabel } from "../labels/affinity.ts";
+import { isReservation } from "./reservation.ts";
+import { type AccessKey, accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes } from "./route.ts";
+import { RouteIndex } from "./route-index.ts";
+import { findAuthRoute } from "./route-options.ts";
+
+/*
+ * A route takes each of `allow`, `auth` and `forward-auth` from the nearest route above it that sets the key, unless it
+ * sets the key itself. The value `off` counts as a setting. The routes above a route are those that would get its
+ * requests if it did not exist.
+ */
+
+interface Entry {
+  readonly labels: Labels;
+  readonly route: HttpRoute;
+}
+
+/** The route that sets each restriction of a URL. */
+export type AccessSources<Source extends Entry = Entry> = ReadonlyMap<AccessKey, Source>;
+
+function getSetting({ labels, route }: Entry, key: AccessKey): string | undefined {
+  const value = labels[getRouteLabel(route.name, key)];
+  return value === "inherit" ? undefined : value;
+}
+
+function hasAccessSetting(entry: Entry): boolean {
+  return accessKeys.some((key) => getSetting(entry, key) !== undefined);
+}
+
+/** Returns the routes that can affect other routes. */
+export function indexAccessSettings<Source extends Entry>(entries: readonly Source[]): RouteIndex<Source> {
+  return new RouteIndex(entries.filter(hasAccessSetting));
+}
+
+/** Returns the sources of the route's own and inherited restrictions on one of its hosts. */
+export function findAccessSources<Source extends Entry>(
+  settings: RouteIndex<Source>,
+  entry: Source,
+  host: string,
+): AccessSources<Source> {
+  const chain = [entry, ...listRoutesAbove(settings, entry.route, host)];
+  return new Map(
+    accessKeys.flatMap((key) => {
+      const source = chain.find((each) => getSetting(each, key) !== undefined);
+      return source === undefined || getSetting(source, key) === "off" ? [] : [[key, source] as const];
+    }),
+  );
+}
+
+function listRoutesAbove<Source extends Entry>(
+  index: RouteIndex<Source>,
+  { hosts, path }: HttpRoute,
+  host: string,
+): readonly Source[] {
+  // A wildcard never gets a request that a route of the host matches, and a route with the same URL is a rival.
+  const isExact = hosts.includes(host);
+  return index
+    .listMatches(host, path)
+    .filter(({ route }) => (route.hosts.includes(host) === isExact ? route.path.length < path.length : isExact));
+}
+
+interface NamedSpec {
+  readonly Name: string;
+  readonly Labels: Labels;
+}
+
+/** Some hosts of a route, and the restrictions that the route inherits on these hosts. */
+export interface Inheritance {
+  readonly hosts: readonly string[];
+  readonly sources: AccessSources;
+  /** Whether a reservation holds the place of the protected route above. */
+  readonly isClosed: boolean;
+}
+
+/** Whether a change of this service can change the protection of another route. */
+export function affectsOtherRoutes(spec: NamedSpec): boolean {
+  return isReservation(spec) || listEntries(spec).some(hasAccessSetting);
+}
+
+/** Resolves inheritance among the routes of these services. A route inherits only within its stack. */
+export class InheritedAccess {
+  readonly #stacks = new Map<string, Readonly<Record<"settings" | "reservations", RouteIndex<Entry>>>>();
+
+  constructor(specs: readonly NamedSpec[]) {
+    for (const [stack, own] of Map.groupBy(specs.filter(affectsOtherRoutes), getStack))
+      this.#stacks.set(stack, {
+        settings: indexAccessSettings(own.flatMap(listEntries)),
+        reservations: new RouteIndex(own.filter(isReservation).flatMap(listEntries)),
+      });
+  }
+
+  /** Groups the route's hosts by their inherited restrictions. The first group has the first host. */
+  list(spec: NamedSpec, route: HttpRoute): readonly Inheritance[] {
+    const stack = this.#stacks.get(getStack(spec));
+    if (stack === undefined || isReservation(spec))
+      return [{ hosts: route.hosts, sources: new Map(), isClosed: false }];
+    const entry = { labels: spec.Labels, route };
+    const groups: (Inheritance & { readonly hosts: string[] })[] = [];
+    for (const host of route.hosts) {
+      const sources = new Map(
+        [...findAccessSources(stack.settings, entry, host)].filter(
+          ([key, source]) => source !== entry && !(key === "forward-auth" && servesSignIn(spec, route, source)),
+        ),
+      );
+      const isClosed =
+        sources.size === 0 && !hasAccessSetting(entry) && listRoutesAbove(stack.reservations, route, host).length > 0;
+      const group = groups.find(
+        (other) =>
+          other.isClosed === isClosed && accessKeys.every((key) => other.sources.get(key) === sources.get(key)),
+      );
+      if (group === undefined) groups.push({ hosts: [host], sources, isClosed });
+      else group.hosts.push(host);
+    }
+    return groups;
+  }
+
+  /** Returns the route with its inherited restrictions. If these differ between hosts, further parts are named `NAME/2`. */
+  apply(spec: NamedSpec, route: HttpRoute): readonly HttpRoute[] {
+    return this.list(spec, route).map(({ hosts, sources, isClosed }, index) => {
+      const { allow } = sources.get("allow")?.route ?? {};
+      const { authSecretName } = sources.get("auth")?.route ?? {};
+      const { forwardAuth } = sources.get("forward-auth")?.route.options ?? {};
+      return {
+        ...(isClosed && { maintenance: {} }),
+        ...route,
+        hosts,
+        ...(index > 0 && { name: `${route.name}/${index + 1}`, redirectFrom: [] }),
+        ...(allow !== undefined && { allow }),
+        ...(authSecretName !== undefined && { authSecretName }),
+        ...(forwardAuth !== undefined && { options: { ...route.options, forwardAuth } }),
+      };
+    });
+  }
+}
+
+/** The sign-in pages cannot require a session. In a service that checks its own routes, only the check is exempt. */
+function servesSignIn({ Name, Labels }: NamedSpec, route: HttpRoute, source: Entry): boolean {
+  const forwardAuth = source.route.options?.forwardAuth;
+  if (forwardAuth?.serviceName !== Name) return false;
+  return source.labels !== Labels || findAuthRoute(parseStoredRoutes(Labels), forwardAuth)?.name === route.name;
+}
+
+function listEntries({ Labels }: NamedSpec): readonly Entry[] {
+  return parseStoredRoutes(Labels).map((route) => ({ labels: Labels, route }));
+}
+
+function getStack({ Labels }: NamedSpec): string {
+  return Labels[stackLabel] ?? "";
+}
+
+export function getInheritedAccess(
+  services: Iterable<{ readonly spec: NamedSpec; readonly removedAt?: number }>,
+): InheritedAccess {
+  return new InheritedAccess([...services].flatMap(({ spec, removedAt }) => (removedAt === undefined ? [spec] : [])));
+}
