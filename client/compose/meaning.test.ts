@@ -114,7 +114,7 @@ describe("route options", () => {
     const file = route(`${key}: $VALUE`);
     expect(load(file, { VALUE, USERS: "a:b" }).labels).toHaveProperty([`skein.http.${key}`]);
     const off = key === "rate-limit" ? {} : { [`skein.http.${key}`]: "off" };
-    expect(load(file, { VALUE: "off" }).labels).toEqual({ ...openLabels, ...off });
+    expect(load(file, { VALUE: "off", USERS: "a:b" }).labels).toEqual({ ...openLabels, ...off });
     for (const variables of [{}, { VALUE: "" }]) expect(() => load(file, variables)).toThrow('set it to "off"');
   });
 

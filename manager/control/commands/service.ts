@@ -40,6 +40,7 @@ export const serviceCommands = {
     apply: (draft, command, context) => {
       shareImage(draft, command, context);
       const result = createService(draft, command, context);
+      removeUnneededReservations(draft, command.spec.Labels[stackLabel], context);
       recordComposeOrigin(draft, result.id, command.composeFile);
       const warnings = checkSharedNames(draft, { ...command, id: result.id }, context.now);
       return { ...result, warnings: [...gateService(draft, result.id, command), ...result.warnings, ...warnings] };

@@ -40,7 +40,10 @@ function listChecks(url: string): readonly string[] {
   const items = [...(proxy?.keys() ?? [])].map((key) => [key, assertPresent(proxy?.get(key), key).item] as const);
   const { hostname: host, pathname: path } = new URL(`https://${url}`);
   const { state } = buildProxyState(new Map(items), new Set());
-  const served: ProxyRoute = assertPresent(resolveRequest(state, { isHttps: true, host, path, query: "" }).route, url);
+  const served: ProxyRoute = assertPresent(
+    resolveRequest(state, { scheme: "https", host, path, query: "" }).route,
+    url,
+  );
   return [
     ...(served.allow ?? []),
     ...(served.users?.length === 1 ? ["auth"] : []),
@@ -92,22 +95,22 @@ test("closes the URLs of a removed service until no route could get their reques
     `create web ${route("a.test")}`,
     `create admin ${route("a.test", "path=/admin", office)}`,
     `create reports ${route("a.test", "path=/admin/reports")}`,
-    "remove admin",
+    "rm admin",
   );
   expect(["", "/admin", "/admin/reports"].map((path) => listChecks(`a.test${path}`).join())).toEqual([
     "",
     "maintenance",
     "maintenance",
   ]);
-  scenario.run("remove web");
+  scenario.run("rm web");
   expect(listChecks("a.test/admin/reports")).toEqual(["maintenance"]);
-  scenario.run("remove reports");
+  scenario.run("rm reports");
   expect(listNames()).toEqual([]);
 });
 
 test("reopens the URLs of a removed service when the service is created again", () => {
   const create = `create admin ${route("a.test", "path=/admin", office)}`;
-  scenario.runAll(`create web ${route("a.test")}`, create, "remove admin", create);
+  scenario.runAll(`create web ${route("a.test")}`, create, "rm admin", create);
   expect(listNames()).toEqual(["web", "admin"]);
   expect(listChecks("a.test/admin")).toEqual(["192.0.2.0/24"]);
 });
