@@ -56,6 +56,8 @@ export interface TaskContext {
   readonly wasInterrupted?: boolean;
   /** True if a reboot has deleted the secret files of an interrupted task, and the node has the secrets. */
   readonly canRestoreFiles?: boolean;
+  /** True if the task has terminated, and its secret files still have their content. */
+  readonly hasSecretFiles?: boolean;
   readonly healthProbe?: HealthProbe;
   /** True if the node has a leader, and has received the assignments of the current session. */
   readonly hasLeader?: boolean;
@@ -106,6 +108,8 @@ export type Step =
   | { readonly do: "resume" }
   /** Restore what the container of an interrupted task needs, so that an operator can start it. */
   | { readonly do: "restoreFiles" }
+  /** Erase the secret files of a task that never runs again. */
+  | { readonly do: "eraseSecrets" }
   /** Run the container's health check once. */
   | { readonly do: "probe" }
   /** Wait until the container listens on these ports, up to a timeout. */
@@ -212,6 +216,8 @@ export function buildRestartReport(context: TaskContext): NewReport {
  */
 function stepTerminated(context: TaskContext, item: TaskItem, now: MonotonicTime): Step {
   const { leaderlessSince, report, reportedAt, container, path } = context;
+  const isFinal = item.localRestart === undefined || item.desiredState === "shutdown" || item.desiredState === "remove";
+  if (isFinal && context.hasSecretFiles === true && !isContainerRunning(context)) return { do: "eraseSecrets" };
   if (leaderlessSince === undefined || item.localRestart === undefined || report === undefined)
     return isContainerRunning(context) ? stepStop(context, now, "wanted") : idle;
   if (isContainerRunning(context)) return { do: "restart" };

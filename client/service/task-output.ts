@@ -53,7 +53,11 @@ async function readLines(
   count: number,
 ): Promise<readonly string[]> {
   if ((Status.ContainerStatus?.ContainerID ?? "") === "") return [];
-  const stream = await api.stream(`/tasks/${ID}/logs`, { stdout: "1", stderr: "1", tail: String(count) }, signal);
+  const stream = await api.stream(
+    `/tasks/${ID}/logs`,
+    { stdout: "1", stderr: "1", tail: String(count), mask: "1" },
+    signal,
+  );
   const [readFrames, decoder] = [createFrameReader(), new TextDecoder()];
   let log = "";
   for await (const chunk of readChunks(stream)) {

@@ -5,26 +5,34 @@ import type { Task } from "./task.ts";
 /** Shorter values, such as "true" or "5432", also occur in ordinary text. */
 const minValueLength = 6;
 const maxValues = 1_000;
-const mask = "***";
+const passwordArgument = /(?:pass(?:word)?|secret|token|key|auth)[= ](\S+)/gi;
+export const mask = "***";
 
 /**
- * Masks the values of a task's secrets and environment variables in its output, and passwords in URLs. A value that the
- * application has encoded or obtained elsewhere cannot be recognized.
+ * Masks the values of a task's secrets, environment variables and password arguments in its output, and passwords in
+ * URLs. A value that the application has encoded or obtained elsewhere cannot be recognized.
  */
-export function redactOutput(view: View, { spec: { ContainerSpec } }: Task, output: string): string {
+export function redactOutput(view: View, task: Task, output: string): string {
+  return createOutputRedactor(view, task)(output);
+}
+
+/** Like `redactOutput`, for many lines of one task. */
+export function createOutputRedactor(view: View, { spec: { ContainerSpec } }: Task): (output: string) => string {
   const secrets = (ContainerSpec.Secrets ?? []).map(({ SecretID }) =>
     decodeBase64(view.secret(asId(SecretID))?.spec.Data),
   );
   const variables = (ContainerSpec.Env ?? []).map((variable) => variable.slice(variable.indexOf("=") + 1));
-  const values = [...secrets, ...variables]
+  const commandLine = [...(ContainerSpec.Command ?? []), ...(ContainerSpec.Args ?? [])].join(" ");
+  const passwords = [...commandLine.matchAll(passwordArgument)].map(([, value = ""]) => value);
+  const values = [...secrets, ...variables, ...passwords]
     .flatMap((value) => value.split("\n", maxValues))
     // A secret is often a file of settings, of which the application prints only a value.
     .flatMap((line) => [line, line.slice(line.search(/[=:]/) + 1)])
     .map((value) => value.trim().replace(/^["']|["'],?$/g, ""))
     .filter((value) => value.length >= minValueLength || (value !== "" && secrets.includes(value)));
-  return [...new Set(values)]
-    .sort((left, right) => right.length - left.length)
-    .reduce(
+  const longestFirst = [...new Set(values)].sort((left, right) => right.length - left.length);
+  return (output) =>
+    longestFirst.reduce(
       (text, value) => text.replaceAll(value, mask),
       output.replace(/(:\/\/[^\s:/@]{0,256}:)[^\s@]{1,256}@/g, `$1${mask}@`),
     );

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
@@ -327,6 +327,20 @@ test("stores secrets in memory and configs on disk for as long as the task exist
   harness.leader.change([], ["task/t1"]);
   await until("the file is gone", () => !existsSync(source));
   expect(engine.containers.size).toBe(0);
+});
+
+test("erases the secret files of a stopped task, whose container remains", async () => {
+  const File = { Name: "key", ...currentUser, Mode: 0o400 };
+  const task = taskWith("t1", { Secrets: [{ File, SecretID: "s1", SecretName: "key" }] });
+  const secret = { kind: "secret", id: "s1", name: "key", data: btoa("opensesame") } as const;
+  harness.leader.assign(task, secret);
+  await harness.start();
+  await harness.untilState("t1", "running");
+  const source = join(harness.secretsDir, "tasks", "t1", "0-s1");
+  expect(await readFile(source, "utf8")).toBe("opensesame");
+  harness.leader.change([{ ...task, desiredState: "shutdown" }], []);
+  await until("the file is empty", () => readFileSync(source).length === 0);
+  expect([...engine.containers.values()]).toMatchObject([{ state: "exited" }]);
 });
 
 test("keeps a config in memory when its template includes a secret", async () => {

@@ -1,5 +1,7 @@
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
+import { mask } from "../../../model/task/redact-output.ts";
+import { redactCommand, redactHealthTest } from "../../authz/rbac/redact-values.ts";
 import { getImageNames, type VisibleObjects } from "./visible-objects.ts";
 
 /** A parsed engine response. */
@@ -166,6 +168,11 @@ function getId(container: unknown): string {
 /** A `parseJsonLossless` reviver that redacts potentially sensitive values from an engine response. */
 export function redactValues(key: string, value: unknown): unknown {
   if (key === "Env" && Array.isArray(value)) return value.map(redactEnvValue);
+  if (["Cmd", "Entrypoint", "Args"].includes(key) && Array.isArray(value)) return redactCommand(value);
+  if (key === "Test" && Array.isArray(value)) return redactHealthTest(value);
+  // These strings are the command line in a list of containers, a build step, and the output of a health check.
+  if (["Command", "CreatedBy", "Output"].includes(key) && typeof value === "string") return value && mask;
+  if (key === "Processes" && Array.isArray(value)) return value.map(withoutArguments);
   // Redact the description of each build step, because the description contains the step's command line.
   if (key === "BuildCache") return asArray(value).map((step) => ({ ...asObject(step), Description: "" }));
   if (typeof value !== "object" || value === null) return value;
@@ -181,6 +188,17 @@ export function redactValues(key: string, value: unknown): unknown {
 export function redactLogOptions(key: string, value: unknown): unknown {
   if (key !== "LogConfig" || typeof value !== "object" || value === null) return value;
   return { ...value, Config: redactOptions(getField(value, "Config")) };
+}
+
+/** The last column of `docker top` is the command line. */
+function withoutArguments(row: unknown): unknown {
+  const columns = asArray(row);
+  return [...columns.slice(0, -1), asString(columns.at(-1)).replace(/ .*/s, ` ${mask}`)];
+}
+
+/** Masks the command in the events of `docker exec` and of health checks, such as "exec_start: redis-cli -a PASSWORD". */
+export function redactEventLine(line: string): string {
+  return line.replace(/"(exec_(?:create|start)): (?:[^"\\]|\\.)*"/g, `"$1: ${mask}"`);
 }
 
 /** Turns "TOKEN=abc" into "TOKEN=". Plugins describe an environment variable with an object instead of a string. */

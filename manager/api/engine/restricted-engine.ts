@@ -21,6 +21,7 @@ import {
   filterVolumes,
   isEventVisible,
   type ResponseFilter,
+  redactEventLine,
   redactLogOptions,
   redactValues,
 } from "./response-filters.ts";
@@ -90,7 +91,8 @@ const routes: readonly Route[] = [
   { pattern: /^GET \/containers\/json$/, show: filterContainers },
   { pattern: /^GET \/containers\/[^/]+\/json$/, show: filterContainer },
   // `restrictTarget` has already authorized access to the container.
-  { pattern: /^GET \/containers\/[^/]+\/(?:top|logs|stats|changes|export|archive)$/ },
+  { pattern: /^GET \/containers\/[^/]+\/top$/, show: passUnchanged },
+  { pattern: /^GET \/containers\/[^/]+\/(?:logs|stats|changes|export|archive)$/ },
   { pattern: /^POST \/containers\/[^/]+\/exec$/ },
   { pattern: /^GET \/exec\/[^/]+\/json$/ },
   { pattern: /^GET \/networks\/?$/, show: filterNetworks },
@@ -161,14 +163,18 @@ async function listContainers(
 }
 
 function filterEvents(response: ApiResponse, objects: VisibleObjects): ApiResponse {
-  if (!objects.hasHiddenObjects || response.body instanceof Uint8Array || response.status !== 200) return response;
-  return { ...response, body: filterEventLines(response.body, objects) };
+  const isFiltered = objects.hasHiddenObjects || objects.caller.role === "view";
+  if (!isFiltered || response.body instanceof Uint8Array || response.status !== 200) return response;
+  const { "content-length": _, ...headers } = response.headers;
+  return { ...response, headers, body: filterEventLines(response.body, objects) };
 }
 
 async function* filterEventLines(body: AsyncIterable<Uint8Array>, objects: VisibleObjects): AsyncGenerator<Uint8Array> {
   for await (const lines of chunkByLines(body)) {
     const texts = Buffer.from(lines).toString("utf8").split("\n");
-    const visibleLines = texts.filter((text) => text.trim() !== "" && isEventVisible(JSON.parse(text), objects));
+    const visibleLines = texts
+      .filter((text) => text.trim() !== "" && (!objects.hasHiddenObjects || isEventVisible(JSON.parse(text), objects)))
+      .map((text) => (objects.caller.role === "view" ? redactEventLine(text) : text));
     if (visibleLines.length > 0) yield Buffer.from(`${visibleLines.join("\n")}\n`);
   }
 }

@@ -1,6 +1,9 @@
 import { setImmediate } from "node:timers/promises";
 import { badRequest } from "../../../base/error.ts";
 import { getServingService } from "../../../model/release/hold.ts";
+import { createOutputRedactor } from "../../../model/task/redact-output.ts";
+import type { Task } from "../../../model/task/task.ts";
+import { getClusterView } from "../authz/cluster-view.ts";
 import type { LogRecord, LogsRequest, ManagerBackend } from "../backend.ts";
 import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
 import { convertLog, getLogFormat, getLogHeaders } from "../convert/log.ts";
@@ -29,7 +32,24 @@ async function getTaskLogs(manager: ManagerBackend, call: Call): Promise<ApiResp
   const options = parseLogOptions(call.query);
   const task = findTask(manager.view(), call.params["id"] ?? "");
   const isTerminal = task.spec.ContainerSpec.TTY === true;
-  return streamLogs(manager, call, { request: { ...options, target: { kind: "task", id: task.id } }, isTerminal });
+  const request = { ...options, target: { kind: "task", id: task.id } } as const;
+  const source = parseLenientBoolean(call.query, "mask") ? withMaskedLogs(manager, task) : manager;
+  return streamLogs(source, call, { request, isTerminal });
+}
+
+/** A deploy asks for masked lines, because its output goes into the log of a pipeline. */
+function withMaskedLogs(manager: ManagerBackend, task: Task): Pick<ManagerBackend, "logs" | "now"> {
+  const view = getClusterView(manager);
+  const redact = createOutputRedactor(view, view.task(task.id) ?? task);
+  return {
+    now: () => manager.now(),
+    async *logs(request, signal) {
+      for await (const record of manager.logs(request, signal))
+        yield record.kind === "line"
+          ? { ...record, text: Buffer.from(redact(Buffer.from(record.text).toString())) }
+          : record;
+    },
+  };
 }
 
 /** Streams logs as resumable JSON records if another manager requested them, and otherwise in Docker's format. */

@@ -6,6 +6,7 @@ import type { Revision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "../../../model/service/spec.ts";
+import { mask } from "../../../model/task/redact-output.ts";
 import type { Task } from "../../../model/task/task.ts";
 
 /*
@@ -26,7 +27,7 @@ export const withoutUnlockKeys = memoize(({ unlockKeys: _, markKey: __, ...clust
   };
 });
 
-/** Redacts the values of a service's environment variables and driver options. Their names are kept. */
+/** Redacts a service's commands, and the values of its environment variables and driver options. Their names are kept. */
 export const redactService = memoize((service: Service): Service => {
   const { registryAuth: _, previousRegistryAuth: __, previousSpec, revisions, ...rest } = service;
   return {
@@ -37,7 +38,9 @@ export const redactService = memoize((service: Service): Service => {
   };
 });
 
-export const redactTask = memoize((task: Task): Task => ({ ...task, spec: redactTaskSpec(task.spec) }));
+export const redactTask = memoize(
+  (task: Task): Task => ({ ...task, spec: redactTaskSpec(task.spec), serviceLabels: redactLabels(task.serviceLabels) }),
+);
 
 export const withoutLogOptions = memoize((task: Task): Task => {
   const { LogDriver } = task.spec;
@@ -51,16 +54,44 @@ export function withoutContent<Row extends Secret | Config>(row: Row): Row {
 }
 
 export const redactSpec = memoize(
-  (spec: ServiceSpec): ServiceSpec => ({ ...spec, TaskTemplate: redactTaskSpec(spec.TaskTemplate) }),
+  (spec: ServiceSpec): ServiceSpec => ({
+    ...spec,
+    Labels: redactLabels(spec.Labels),
+    TaskTemplate: redactTaskSpec(spec.TaskTemplate),
+  }),
 );
+
+/** Masks the commands of checks, releases and backups, and the headers that a route adds. The labels stay valid. */
+const redactLabels = memoize((labels: Labels): Labels => {
+  const redact = (label: string, value: string): string => {
+    if (/^skein\..*[.-](?:command|entrypoint)$/.test(label) && value !== "") return mask;
+    return /^skein\.http\..*request-headers$/.test(label) ? value.replace(/:.*\S.*/g, `: ${mask}`) : value;
+  };
+  return Object.fromEntries(Object.entries(labels).map(([label, value]) => [label, redact(label, value)]));
+});
+
+/** A command line often has a password as an argument. */
+export function redactCommand(command: readonly unknown[]): readonly string[] {
+  return command.length === 0 ? [] : [mask];
+}
+
+/** Keeps the first item, which is the kind of check, such as `CMD-SHELL` or `NONE`. */
+export function redactHealthTest<Item>(test: readonly Item[]): readonly (Item | string)[] {
+  return [...test.slice(0, 1), ...redactCommand(test.slice(1))];
+}
 
 const redactTaskSpec = memoize((spec: TaskSpec): TaskSpec => {
   const { ContainerSpec, LogDriver } = spec;
-  const { Env, Mounts } = ContainerSpec;
+  const { Command, Args, Healthcheck, Env, Mounts } = ContainerSpec;
   return {
     ...spec,
     ContainerSpec: {
       ...ContainerSpec,
+      ...(Command !== undefined && { Command: redactCommand(Command) }),
+      ...(Args !== undefined && { Args: redactCommand(Args) }),
+      ...(Healthcheck?.Test !== undefined && {
+        Healthcheck: { ...Healthcheck, Test: redactHealthTest(Healthcheck.Test) },
+      }),
       ...(Env !== undefined && { Env: Env.map(redactEnvValue) }),
       ...(Mounts !== undefined && { Mounts: Mounts.map(redactMount) }),
     },

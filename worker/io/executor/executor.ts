@@ -8,6 +8,7 @@ import { limits } from "../../../base/limit.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { mountsData } from "../../../model/service/mount-kind.ts";
 import type { TaskItem, TaskReport } from "../../../model/task/assignment.ts";
+import { taskStates } from "../../../model/task/task.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
@@ -241,12 +242,15 @@ export class Executor {
     const { item, report } = record.context;
     const canRestoreFiles =
       report?.awaitsResume === true && item !== undefined && this.#options.actions.canRestoreFiles(item);
+    const hasTerminated = report !== undefined && taskStates[report.state] > taskStates.running;
+    const hasSecretFiles = hasTerminated && item !== undefined && this.#options.actions.taskFiles.hasSecrets(item);
     return {
       ...record.context,
       path,
       hasLeader,
       leaderlessSince,
       canRestoreFiles,
+      hasSecretFiles,
       fullDisk: this.#options.getFullDisk(),
     };
   }
@@ -275,6 +279,7 @@ export class Executor {
 
   async #runAction(record: TaskRecord, action: EngineAction, signal: AbortSignal): Promise<void> {
     if (action.do === "pull") return await this.#pull(record, signal);
+    if (action.do === "eraseSecrets") return this.#options.actions.taskFiles.eraseSecrets(record.id);
     if (action.do === "listen") return await this.#waitForPorts(record, action.ports, signal);
     if (action.do === "check") return await this.#checkRoutePorts(record, action.ports);
     if (action.do === "probe") return await this.#probeHealth(record, signal);
@@ -516,7 +521,7 @@ export class Executor {
 
   /** Returns true if the failed action should be retried, and false if the task should fail. */
   #isRetryable(record: TaskRecord, action: EngineAction, error: unknown, now: number): boolean {
-    if (isEngineError(error, "away") || action.do === "signal" || action.do === "remove") return true;
+    if (isEngineError(error, "away") || ["signal", "remove", "eraseSecrets"].includes(action.do)) return true;
     if (action.do !== "create") return false;
     // An old network with the same name must be replaced, but the containers on that network are still stopping. Keep
     // retrying. The retry timeout starts only after the stop grace period of those containers has expired.

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { chmodSync, existsSync, readdirSync, statSync, truncateSync } from "node:fs";
 import { chmod, chown, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -84,6 +84,29 @@ export class TaskFiles {
   /** Whether the task has secret files that no longer exist, as after a reboot. */
   hasLostSecrets({ id, spec }: TaskItem): boolean {
     return (spec.ContainerSpec.Secrets ?? []).length > 0 && !existsSync(join(this.#directories.secrets, id));
+  }
+
+  /** Whether any secret file of the task has content. */
+  hasSecrets({ id, spec }: TaskItem): boolean {
+    const hasReferences = (spec.ContainerSpec.Secrets ?? []).length > 0;
+    return (
+      hasReferences &&
+      this.#listSecretFiles(id).some((file) => (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > 0)
+    );
+  }
+
+  /** The empty files stay, because `docker cp` fails for a container if the source of one of its mounts is missing. */
+  eraseSecrets(id: TaskId): void {
+    for (const file of this.#listSecretFiles(id)) {
+      chmodSync(file, 0o600);
+      truncateSync(file);
+    }
+  }
+
+  #listSecretFiles(id: TaskId): readonly string[] {
+    const directory = join(this.#directories.secrets, id);
+    const entries = existsSync(directory) ? readdirSync(directory, { withFileTypes: true }) : [];
+    return entries.filter((entry) => entry.isFile()).map(({ name }) => join(directory, name));
   }
 
   /** Removes the task's files after its container has been removed. */

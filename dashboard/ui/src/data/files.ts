@@ -7,6 +7,8 @@ import { getAuthHeaders } from "./session.ts";
 export interface ContainerPath {
   readonly container: string;
   readonly path: string;
+  /** The paths of the container's secrets, which are neither shown nor downloaded. */
+  readonly secretPaths: readonly string[];
   readonly signal: AbortSignal;
 }
 
@@ -41,6 +43,7 @@ export async function readPath(requested: ContainerPath): Promise<PathContent> {
   const target = { ...requested, path };
   const { mode, size } = requestedPathStat.linkTarget ? await statPath(target) : requestedPathStat;
   // The highest bit of a Go file mode marks a directory.
+  if (mode < 2 ** 31 && hasSecret(target)) throw new Error("This file is a secret. Its content is not displayed.");
   if (mode < 2 ** 31) return { kind: "file", path, size, text: await readTextPreview(target) };
   const { entries, isComplete } = await listWithExec(target).catch(() => listWithArchive(target));
   return {
@@ -53,6 +56,7 @@ export async function readPath(requested: ContainerPath): Promise<PathContent> {
 
 /** Downloads a file unchanged, or a directory as a tar archive. */
 export async function downloadPath(target: ContainerPath, kind: PathContent["kind"]): Promise<Blob> {
+  if (hasSecret(target)) throw new Error("This directory contains secrets. Download its other files separately.");
   const content = await readAtMost(
     kind === "file" ? streamFile(target) : iterateStream(await fetchArchive(target)),
     maxDownloadBytes + 1,
@@ -60,6 +64,15 @@ export async function downloadPath(target: ContainerPath, kind: PathContent["kin
   if (content.size > maxDownloadBytes)
     throw new Error("The download exceeds the 512 MiB browser limit. Use docker cp instead.");
   return content;
+}
+
+/** Whether the path is a secret, or a directory with a secret. In most images, /var/run is a link to /run. */
+function hasSecret({ path, secretPaths }: ContainerPath): boolean {
+  const normalize = (text: string): string =>
+    new URL(`file:///${text.split("/").map(encodeURIComponent).join("/")}/`).pathname
+      .replace(/\/+/g, "/")
+      .replace(/^\/var\/run\//, "/run/");
+  return secretPaths.some((secret) => normalize(secret).startsWith(normalize(path)));
 }
 
 async function statPath(

@@ -61,7 +61,7 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
       <Suspense fallback={<p className="empty">Loading…</p>}>
         {activeTab === "logs" && <TaskLogs task={task} />}
         {activeTab === "shell" && <Shell container={container} />}
-        {activeTab === "files" && <Files container={container} />}
+        {activeTab === "files" && <Files container={container} spec={task.Spec.ContainerSpec} />}
         {activeTab === "use" && <Usage subject="tasks" id={id} resources={task.Spec.Resources} />}
         {activeTab === "events" && <TaskEvents task={task} />}
       </Suspense>

@@ -3,6 +3,8 @@ import { badRequest, precondition } from "../../../../base/error.ts";
 import type { HealthOutputResponse, NodeLogResponse } from "../../../../model/api/log-responses.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { daemonLogQuery, healthOutputQuery } from "../../../../model/parse/node-queries.ts";
+import { redactOutput } from "../../../../model/task/redact-output.ts";
+import { getClusterView } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { parseLogTime, parseTail } from "../../../api/routes/log.ts";
@@ -34,7 +36,8 @@ async function getNodeLog(manager: ManagerBackend, { params, query, signal }: Ca
 }
 
 async function getHealthOutput(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
-  const { id, nodeId, status } = findTask(manager.view(), params["id"] ?? "");
+  const task = findTask(manager.view(), params["id"] ?? "");
+  const { id, nodeId, status } = task;
   // A check also fails while the application is starting, but then its output does not explain a crash.
   if (nodeId === undefined || !isUnhealthyError(status.error))
     return json(200, { Output: "" } satisfies HealthOutputResponse);
@@ -42,5 +45,7 @@ async function getHealthOutput(manager: ManagerBackend, { params, signal }: Call
   if (!healthOutputQuery.isSupportedBy(client)) {
     throw precondition(`node ${getNodeName(manager.view(), nodeId)} is not connected to the leader`);
   }
-  return json(200, { Output: await healthOutputQuery.send(client, id, signal) } satisfies HealthOutputResponse);
+  const output = await healthOutputQuery.send(client, id, signal);
+  const view = getClusterView(manager);
+  return json(200, { Output: redactOutput(view, view.task(id) ?? task, output) } satisfies HealthOutputResponse);
 }

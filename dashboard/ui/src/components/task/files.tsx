@@ -1,5 +1,7 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { Link, useLocation, useSearch } from "wouter";
+import type { Task } from "../../../../../model/api/responses.ts";
+import { getContainerPath } from "../../../../../model/service/container-file.ts";
 import { downloadFile } from "../../data/download.ts";
 import {
   downloadPath,
@@ -13,8 +15,17 @@ import { CommandLine } from "../common.tsx";
 import { formatBytes, quoteShellArgument } from "../format.ts";
 import "./files.css";
 
+interface Source {
+  readonly container: string;
+  readonly spec: Task["Spec"]["ContainerSpec"];
+}
+
+function listSecretPaths({ Secrets = [] }: Source["spec"]): readonly string[] {
+  return Secrets.map(({ File }) => getContainerPath("secret", File));
+}
+
 /** A file browser for a container, with downloads. The path is stored in the URL. */
-export function Files({ container }: { readonly container: string }): ReactNode {
+export function Files({ container, spec }: Source): ReactNode {
   // `useSearch` is called only to trigger a re-render. The path is read directly from the URL. Reading it from the hook
   // would decode it twice, which breaks names that contain "%".
   useSearch();
@@ -32,7 +43,7 @@ export function Files({ container }: { readonly container: string }): ReactNode 
           </span>
         ))}
       </nav>
-      <Content key={`${container}${path}`} container={container} path={path} />
+      <Content key={`${container}${path}`} container={container} spec={spec} path={path} />
     </div>
   );
 }
@@ -42,7 +53,8 @@ function PathLink({ path, children }: { readonly path: string; readonly children
   return <Link href={`${page}?path=${encodeURIComponent(path).replaceAll("%2F", "/")}`}>{children}</Link>;
 }
 
-function Content({ container, path }: { readonly container: string; readonly path: string }): ReactNode {
+function Content({ container, spec, path }: Source & { readonly path: string }): ReactNode {
+  const [secretPaths] = useState(() => listSecretPaths(spec));
   const [found, setFound] = useState<PathContent>();
   const [error, setError] = useState<Error>();
   const [isSaving, setSaving] = useState(false);
@@ -51,9 +63,12 @@ function Content({ container, path }: { readonly container: string; readonly pat
     const controller = new AbortController();
     const { signal } = controller;
     unmountSignal.current = signal;
-    readPath({ container, path, signal }).then(setFound, (failure: Error) => signal.aborted || setError(failure));
+    readPath({ container, path, secretPaths, signal }).then(
+      setFound,
+      (failure: Error) => signal.aborted || setError(failure),
+    );
     return () => controller.abort();
-  }, [container, path]);
+  }, [container, path, secretPaths]);
   const failure = error && (
     <p className="error" role="alert">
       {error.message}
@@ -64,7 +79,7 @@ function Content({ container, path }: { readonly container: string; readonly pat
   const download = (): void => {
     setSaving(true);
     setError(undefined);
-    downloadPath({ container, path: found.path, signal: unmountSignal.current }, found.kind)
+    downloadPath({ container, path: found.path, secretPaths, signal: unmountSignal.current }, found.kind)
       .then((content) => downloadFile(isDirectory ? `${getBaseName(path)}.tar` : getBaseName(path), [content]))
       .catch(setError)
       .finally(() => setSaving(false));
