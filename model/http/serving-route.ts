@@ -40,6 +40,8 @@ interface WeakenedUrl extends RouteUrl {
   /** The route that sets the lost restriction. The URL can belong to a route below it. */
   readonly source: LabeledRoute;
   readonly fallback: LabeledRoute;
+  /** The restrictions of `source` that the URL loses. */
+  readonly keys: readonly AccessKey[];
 }
 
 /**
@@ -64,10 +66,11 @@ export function listWeakenedUrls(
     for (const { host, path } of urls) {
       const [current, fallback] = [old.find(host, path), updated.find(host, path)];
       if (current === undefined || fallback === undefined) continue;
-      const keys = [...findAccessSources(oldSettings, current, host)].filter(([, each]) => each === source);
-      const successors = keys.length === 0 ? undefined : findAccessSources(newSettings, fallback, host);
-      if (keys.some(([key]) => lacksRestriction(successors?.get(key), source, key)))
-        weakened.push({ host, path, source, fallback });
+      const held = [...findAccessSources(oldSettings, current, host)].filter(([, each]) => each === source);
+      if (held.length === 0) continue;
+      const successors = findAccessSources(newSettings, fallback, host);
+      const keys = held.map(([key]) => key).filter((key) => lacksRestriction(successors.get(key), source, key));
+      if (keys.length > 0) weakened.push({ host, path, source, fallback, keys });
     }
   };
   for (const source of before.filter(isProtected)) check(source, updated.listUrls(source.route));

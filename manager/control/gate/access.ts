@@ -2,12 +2,7 @@ import { isInRange, parseIpRange } from "../../../base/ip/range.ts";
 import { flatMapPausably, type Pausable } from "../../../base/pausable.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
-import {
-  listAccessLabels,
-  listLabeledRoutes,
-  listMissingRestrictions,
-  listWeakenedUrls,
-} from "../../../model/http/serving-route.ts";
+import { listAccessLabels, listLabeledRoutes, listWeakenedUrls } from "../../../model/http/serving-route.ts";
 import { parsePublishOn, publishOnLabel } from "../../../model/labels/load-balancing.ts";
 import { getRoutes, listUrlSharers } from "../../store/routes.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
@@ -38,12 +33,12 @@ function* listOpenedRoutes({ before: view, changed }: Transition): Pausable<read
   const pairs = bySource.flatMap((urls) => [...Map.groupBy(urls, ({ fallback }) => fallback).values()]);
   return yield* flatMapPausably(pairs, ([url, ...more]) => {
     if (url === undefined) return [];
-    const { host, path, source, fallback } = url;
+    const { host, path, source, fallback, keys } = url;
     const subject = path === "/" ? host : host + path;
     const urls = more.length === 0 ? subject : `${subject} and ${more.length} more`;
     const remaining = new Map(listAccessLabels(fallback.labels, fallback.route.name));
     const Service = owners.get(source.labels) ?? owners.get(fallback.labels) ?? "";
-    return listMissingRestrictions(fallback.labels, fallback.route.name, source).flatMap(([key]): readonly Loss[] => {
+    return keys.flatMap((key): readonly Loss[] => {
       const allow = key === "allow" ? remaining.get(key) : undefined;
       // Other passwords or another sign-in service still restrict the route.
       if (allow === undefined && remaining.has(key)) return [];
