@@ -8,7 +8,12 @@ import { recordOlderRoutePorts } from "./route-ports.ts";
 import { releaseReusedAddresses } from "./task-addresses.ts";
 
 /** Each migration sees the writes of the previous migrations. */
-const migrations: readonly StateMigration[] = [recordRepositories, releaseReusedAddresses, recordOlderRoutePorts, keepOpenRoutes];
+const migrations: readonly StateMigration[] = [
+  recordRepositories,
+  releaseReusedAddresses,
+  recordOlderRoutePorts,
+  keepOpenRoutes,
+];
 
 /** Completes the migration of a format 1 state. Does nothing if a leader has already completed it. */
 export function migrateState(draft: Draft, now: Instant): void {
