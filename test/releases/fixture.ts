@@ -17,6 +17,7 @@ import { load } from "../../raft/io/startup.ts";
  * Reads the archives in test/data/releases. Each archive was written by the code of one release, and contains:
  * - m1: the state directory of the only manager, with a Raft snapshot and the log after it.
  * - w1, w2: the state directories of a killed worker and of a stopped worker.
+ * - network: the files of the network driver, from another cluster.
  * - cluster.age: a cluster backup, and target: a backup target, if the release had them.
  * - manifest.json: see `Manifest`.
  * write/scenario.ts lists the objects.

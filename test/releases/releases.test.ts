@@ -4,9 +4,14 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
 import { skein } from "../../cli/test/session.ts";
 import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
+import { plan } from "../../manager/plan/plan.ts";
+import { createDraft } from "../../manager/store/draft.ts";
+import { migrateState } from "../../manager/store/migration/state.ts";
 import type { TableName, View } from "../../model/cluster/view.ts";
+import { AttachmentStore } from "../../overlay-net/io/driver/attachment-store.ts";
 import { StateStore } from "../../worker/io/state/store.ts";
 import { freePort, TestCluster, type TestNode, until } from "../cluster/harness/cluster.ts";
 import {
@@ -130,6 +135,11 @@ function expectSameTasks(state: View, { rows, runningTasks }: Manifest): void {
   for (const id of running) expect(summary[id]?.[2], id).toBe("running");
 }
 
+test("has the fixtures of the first six releases", () => {
+  const expected = [...releasesWithoutBackups, "0495d65", "133b950", "8c35478", "72a693a"];
+  expect(releases).toEqual(expect.arrayContaining(expected));
+});
+
 describe.each(releases)("release %s", (release) => {
   test("has every row loaded from its snapshot and log", async () => {
     const { state, manifest } = await loadFixture(release);
@@ -137,6 +147,17 @@ describe.each(releases)("release %s", (release) => {
       const loaded = [...state.all(table as TableName)]; // The cast is safe because the state keeps unknown tables.
       expect(loaded.map(({ id }) => id).sort(), table).toEqual(rows.map(({ id }) => id).sort());
     }
+  });
+
+  // Unlike the leaders in the following tests, this planner sees the workers as connected, so it could place tasks.
+  test("has no task replaced by the planner", async () => {
+    const { state, manifest } = await loadFixture(release);
+    const draft = createDraft(state);
+    const now = manifest.writtenAt;
+    let minted = 0;
+    migrateState(draft, now);
+    plan(draft, { now, dirty: "everything", mint: () => asId(`minted${++minted}`) });
+    expectSameTasks(draft, manifest);
   });
 
   test("has its state directory served with the same objects and tasks", async () => {
@@ -159,6 +180,17 @@ describe.each(releases)("release %s", (release) => {
       expect(item).toMatchObject({ desiredState, spec: { Runtime: spec.Runtime } });
       expect(reports.find(({ taskId }) => taskId === id)).toMatchObject({ state: "running" });
     }
+  });
+
+  test("has the files of its network driver loaded", async () => {
+    const { cluster } = await extract(release);
+    const store = new AttachmentStore(join(cluster.directory, "network"));
+    expect(store.self).toMatchObject({ hostname: "m1", slice: 1, meshPool: "10.200.0.0/16" });
+    const { networks, endpoints } = readJson(join(cluster.directory, "network/attachments.json"));
+    expect(Object.fromEntries(store.endpoints)).toMatchObject(endpoints);
+    for (const [id, network] of Object.entries<object>(networks)) expect(store.network(id)).toMatchObject(network);
+    const onOverlay = [...store.endpoints.values()].filter(({ network }) => store.getOverlayId(network) !== undefined);
+    expect(onOverlay.map(({ address }) => address).sort()).toEqual(["10.9.0.3", "10.9.0.4"]);
   });
 
   if (releasesWithoutBackups.includes(release)) return;

@@ -11,10 +11,14 @@ import { wait } from "../../../base/io/wait.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../cluster/harness/cluster.ts";
 import { fixtureDirectory, type Json, type Manifest } from "../fixture.ts";
+import { writeNetworkFiles } from "./network-files.ts";
 import { OldCluster } from "./old-cluster.ts";
 import { type Context, steps } from "./scenario.ts";
 
-/* Writes test/data/releases/COMMIT.tgz with the code of that commit. See docs/internals/releasing.md. */
+/*
+ * Writes test/data/releases/COMMIT.tgz with the code of that commit. See docs/internals/releasing.md. The test clusters
+ * of the pre-release builds need a tmpfs at /run.
+ */
 
 const commit = assertPresent(process.argv[2], "the argument COMMIT");
 const recordedPaths = [
@@ -110,6 +114,7 @@ async function write(context: Context, output: string): Promise<void> {
   if (old.state.index !== index) throw new Error("the cluster state changed while it was copied: try again");
   await old.nodes.get("w2").stop();
   copy("w2");
+  await writeNetworkFiles(commit, output);
   await run(["tar", "-C", output, "--sparse", "-czf", `${fixtureDirectory}/${commit}.tgz`, "."]);
 }
 

@@ -83,18 +83,42 @@ function deploy(old: OldCluster, version: number, flags = ""): Promise<string> {
 }
 
 async function createSwarm({ old }: Context): Promise<void> {
-  const manager = await old.start("m1");
+  await old.start("m1");
   // Tests open the manager without its workers, and years later.
   const Spec = { Dispatcher: { HeartbeatPeriod: 600 * second }, CAConfig: { NodeCertExpiry: 15 * year } };
   await old.call("POST /swarm/init", { Availability: "pause", Spec });
+  for (const name of ["w1", "w2"]) await joinWorker(old, name);
+}
+
+/** Returns the node's path in the API. */
+async function joinWorker(old: OldCluster, name: string): Promise<string> {
   const JoinToken = (await old.call("GET /swarm")).JoinTokens.Worker;
-  for (const name of ["w1", "w2"]) {
-    const { node } = await old.start(name);
-    await old.call("POST /swarm/join", { RemoteAddrs: [manager.address], JoinToken }, { node: name });
-    const path = `/nodes/${node.state().nodeId}`;
-    await until(name, async () => (await old.call(`GET ${path}`)).Status.State === "ready");
-    await old.update(path, (spec) => Object.assign(spec, { Labels: { name } }));
-  }
+  const { node } = await old.start(name);
+  await old.call("POST /swarm/join", { RemoteAddrs: [old.nodes.get("m1").address], JoinToken }, { node: name });
+  const path = `/nodes/${node.state().nodeId}`;
+  await until(name, async () => (await old.call(`GET ${path}`)).Status.State === "ready");
+  await old.update(path, (spec) => Object.assign(spec, { Labels: { name } }));
+  return path;
+}
+
+/** Drains the node w3, which later leaves the swarm while it has a task with a volume. */
+async function loseNode({ old }: Context): Promise<void> {
+  const [w2, w3] = [`/nodes/${old.nodes.get("w2").node.state().nodeId}`, await joinWorker(old, "w3")];
+  const addLabel = (path: string, name: string) =>
+    old.update(path, (spec) => Object.assign(spec.Labels, { [name]: "1" }));
+  const createOnW3 = async (name: string, container = {}): Promise<void> => {
+    await addLabel(w3, name);
+    await create(old, name, { container, task: { Placement: { Constraints: [`node.labels.${name}==1`] } } });
+    await addLabel(w2, name);
+  };
+  await createOnW3("drained");
+  await old.update(w3, (spec) => Object.assign(spec, { Availability: "drain" }));
+  await waitForTasks(old, "drained", "shutdown");
+  await old.update(w3, (spec) => Object.assign(spec, { Availability: "active" }));
+  await createOnW3("rescheduled");
+  await createOnW3("stranded", { Mounts: [volume("stranded_data")] });
+  await old.call("POST /swarm/leave", undefined, { node: "w3" });
+  await until("w3 to be down", async () => (await old.call(`GET ${w3}`)).Status.State === "down");
 }
 
 async function createServices({ old }: Context): Promise<void> {
@@ -240,11 +264,13 @@ async function backUpVolume({ old, backupKey }: Context): Promise<void> {
   await old.call("POST /skein/v1/backups/targets", { Name: "disk", URL: `${old.directory}/target`, Key: backupKey });
   const schedule = { "skein.backup.schedule": "0 0 29 2 *", "skein.backup.keep": "7d" };
   await createWithData(old, "saved", { "skein.backup.to": "disk", ...schedule });
-  const { Runs } = await old.call("POST /skein/v1/services/saved/backup", {});
-  await waitFor(old, `backups/runs/${Runs[0]}`, ({ State, Error: error }) => {
-    if (State === "failed") throw new Error(error);
-    return State === "complete";
-  });
+  for (const operation of ["backup", "restore"]) {
+    const { Runs } = await old.call(`POST /skein/v1/services/saved/${operation}`, {});
+    await waitFor(old, `backups/runs/${Runs[0]}`, ({ State, Error: error }) => {
+      if (State === "failed") throw new Error(error);
+      return State === "complete";
+    });
+  }
 }
 
 async function holdUpdates({ old }: Context): Promise<void> {
@@ -289,12 +315,21 @@ async function updateStack({ old }: Context): Promise<void> {
   await deploy(old, 2);
 }
 
+async function rollBackStack({ old }: Context): Promise<void> {
+  await deploy(old, 3);
+  await old.skein("stack rollback shop");
+}
+
 export const steps: readonly Step[] = [
-  ...[createSwarm, createServices, createJobs, failUpdates, attachContainer].map((run) => ({ since: "984c749", run })),
+  ...[createSwarm, loseNode, createServices, createJobs, failUpdates, attachContainer].map((run) => ({
+    since: "984c749",
+    run,
+  })),
   { since: "984c749", run: deployStack },
   { since: "6b3cf54", run: grantAccess },
   ...[createRoutes, pushImage, moveVolume, backUpVolume, holdUpdates].map((run) => ({ since: "0495d65", run })),
   ...[runOneOffTasks, createStandby].map((run) => ({ since: "133b950", run })),
+  { since: "8c35478", run: rollBackStack },
   { since: "72a693a", run: useChecksAndSignIn },
   { since: "72a693a", run: deployPreview },
   { since: "984c749", isInLog: true, run: updateStack },
