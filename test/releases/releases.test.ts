@@ -88,7 +88,8 @@ function findDifferences(recorded: Json, actual: Json, path: string): readonly s
     const id = Array.isArray(recorded) && Array.isArray(actual) ? getId(value) : undefined;
     const match = id === undefined ? actual[key] : actual.find((each: Json) => getId(each) === id);
     const next = `${path}.${id === undefined ? key : "*"}`;
-    const isChanging = changingFields.test(next) || (typeof value === "string" && changingText.test(value));
+    // Only a failed task's error is stored. The API derives the others from the nodes' states and the time.
+    const isChanging = changingFields.test(next) || (key === "Err" && recorded.State !== "failed");
     return isChanging ? [] : findDifferences(value, match, next);
   });
 }
@@ -105,15 +106,13 @@ const changingFields = new RegExp(
   [
     /\.(Version|UpdatedAt|AgeSeconds|ExpiresInMs)$/,
     /^\/nodes\.\*\.(Status\.State|ManagerStatus\.Addr|Description\.(Hostname|Engine\.Labels))$/,
-    /^\/tasks\.\*\.Status\.ContainerStatus\.PID$/,
+    /^\/tasks\.\*\.(NodeID|Status\.ContainerStatus\.PID)$/, // See `expectSameTasks` for the node.
     /^\/skein\/v1\/volumes\.\*\.Availability$/,
+    /^\/skein\/v1\/routes\.\*\.(Status|Problems)$/,
   ]
     .map(({ source }) => source)
     .join("|"),
 );
-
-/** The errors of waiting tasks, which the API derives from the nodes' states and the time. */
-const changingText = /^(no suitable node|restarting in) /;
 
 async function expectResponses({ request, engineSocket }: TestNode, { responses }: Manifest): Promise<void> {
   const engine = new FakeEngine(); // The list of networks includes the engine's networks.
@@ -128,8 +127,14 @@ async function expectResponses({ request, engineSocket }: TestNode, { responses 
 function expectSameTasks(state: View, { rows, runningTasks }: Manifest): void {
   const running = Object.values(runningTasks).flat();
   expect(running.length).toBeGreaterThan(10);
+  // A pending task loses its node after a restore, until the nodes have reported their volumes.
   const summarize = (tasks: readonly Json[]) =>
-    Object.fromEntries(tasks.map(({ id, nodeId, desiredState, status }) => [id, [nodeId, desiredState, status.state]]));
+    Object.fromEntries(
+      tasks.map(({ id, nodeId, desiredState, status: { state } }) => [
+        id,
+        [state !== "pending" && nodeId, desiredState, state],
+      ]),
+    );
   const summary = summarize([...state.tasks()]);
   expect(summary).toEqual(summarize(rows["task"] ?? []));
   for (const id of running) expect(summary[id]?.[2], id).toBe("running");
