@@ -81,9 +81,8 @@ async function restoreService(
   const printsOnlyIds = (values.quiet === true || values.detach === true) && values["dry-run"] !== true;
   (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
   if (values["dry-run"] === true) return 0;
-  // Every other restore keeps the previous volumes, so a script may run it without --yes.
-  const unattendedError = `this restore replaces the live data of service ${service}, and keeps no copy of it: add --yes to confirm`;
-  await confirmDataLoss(context, { yes: values.yes, ...(plan.Primary !== undefined && { unattendedError }) });
+  // The leader's gate asks before a restore. It lets a recovery pass, so that a script can react to a failed node.
+  if (action === "recover") await confirmDataLoss(context, { yes: values.yes });
   // Specify the backup ID and the node in the request, so that the restore matches the plan that was shown to the user.
   const confirmedRequest = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
   const { Runs } = await startRuns(context, service, action, confirmedRequest, Warnings);

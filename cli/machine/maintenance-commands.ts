@@ -109,7 +109,13 @@ export const remove = command({
       ...createMaintenanceContext(context, values),
       names,
       force: values.force === true,
-      confirmRisks: () => confirmDataLoss(context, { yes: values.yes }),
+      confirmRisks: (losesData) =>
+        confirmDataLoss(context, {
+          yes: values.yes,
+          ...(losesData && {
+            unattendedError: "nothing was changed, because the removal loses data: add --yes to accept that",
+          }),
+        }),
       onRemoved: (node) => removeFromContext(context, node),
     });
     return 0;

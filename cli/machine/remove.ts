@@ -24,7 +24,7 @@ export interface RemoveRequest extends MaintenanceContext {
    */
   readonly force: boolean;
   /** Throws unless the user accepts the risks that the command has printed. */
-  readonly confirmRisks: () => Promise<void>;
+  readonly confirmRisks: (losesData: boolean) => Promise<void>;
   readonly onRemoved: (node: Node) => void;
 }
 
@@ -36,9 +36,11 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
   const targets = found.toSorted((left, right) => Number(isReachable(left)) - Number(isReachable(right)));
   const results = await Promise.all(targets.map((node) => connectNode(request, node)));
   const members = results.filter((result) => typeof result !== "string");
+  const lostData = (await Promise.all(targets.map((node) => describeLostData(api, node)))).flat();
   const risks = [
     ...results.filter((result) => typeof result === "string"),
-    ...(await Promise.all(targets.map((node) => describeLostDataAndTasks(api, node)))).flat(),
+    ...lostData,
+    ...(await Promise.all(targets.map((node) => describeLostTasks(api, node)))).flat(),
   ];
   throwIfProblems([
     ...problems,
@@ -55,7 +57,7 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
     : undefined;
   if (note !== undefined) session.log(note);
   if (request.isDryRun) return;
-  if (risks.length > 0) await request.confirmRisks();
+  if (risks.length > 0) await request.confirmRisks(lostData.length > 0);
 
   const cluster = connectManagers(request, remainingNodes, [], api);
   await withLock(session, cluster, "rm", async (lock) => {
@@ -81,7 +83,9 @@ async function removeNode(
   const name = getNodeName(node);
   // Check again for data and tasks that would be lost. The earlier check assumed that tasks could move to any other
   // node, but this command may have removed some of those nodes in the meantime.
-  const lossDescriptions = request.force ? [] : await describeLostDataAndTasks(cluster, node);
+  const lossDescriptions = request.force
+    ? []
+    : [...(await describeLostData(cluster, node)), ...(await describeLostTasks(cluster, node))];
   if (lossDescriptions.length > 0) throw new CliError(lossDescriptions.map(withForceHint).join("\n"));
   const runningTaskCounts = await countRunningTasks(cluster);
   await lock.confirm();
@@ -112,14 +116,14 @@ async function removeNode(
     // node is no longer a Raft member.
     await createNodeApi(member.host).post("/swarm/leave?force=1");
   }
-  await ignoreNotFound(cluster.delete(`/nodes/${node.ID}?force=1`));
+  await ignoreNotFound(cluster.delete(`/nodes/${node.ID}?force=1&accept=*`));
   request.onRemoved(node);
   const hasLeft = member !== undefined && (member.status !== undefined || member.facts.nodeId === "");
   session.log(`${name}: removed${hasLeft ? "" : ". Before you reuse the host, run `skein swarm leave --force` on it"}`);
 }
 
-/** Describes the data and the tasks that would be lost by removing the node. */
-async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<readonly string[]> {
+/** Describes the data that would be lost. The leader's gate would refuse only the last step, after the node has left. */
+async function describeLostData(api: NodeApi, node: Node): Promise<readonly string[]> {
   const copies = await api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`);
   const volumes = copies.filter(
     (copy) => hasCurrentData(copy) && copy.State !== "outdated" && copy.Services.length > 0,
@@ -135,8 +139,11 @@ async function describeLostDataAndTasks(api: NodeApi, node: Node): Promise<reado
     ),
     volumes.length > 0 &&
       `services still use these volumes on the node: ${volumes.map(({ Name }) => Name).join(", ")}. ${fix}`,
-    ...(await describeImmovableServices(api, node)),
   ]);
+}
+
+async function describeLostTasks(api: NodeApi, node: Node): Promise<readonly string[]> {
+  return prefixProblemsWithHostName(getNodeName(node), await describeImmovableServices(api, node));
 }
 
 function withForceHint(risk: string): string {

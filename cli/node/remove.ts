@@ -4,10 +4,10 @@ import { findVolumesWithData } from "../../client/volume.ts";
 import type { StandbyCopy } from "../../model/api/standby-responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { type Context, command } from "../command.ts";
-import { confirmDataLoss, yesFlag } from "../confirm.ts";
+import { yesFlag } from "../confirm.ts";
 import { boolFlag } from "../flag.ts";
 import { removeEach } from "../for-each-name.ts";
-import { dryRunFlag, fetchEffects, formatEffects, printDryRun } from "../volume/preview.ts";
+import { dryRunFlag, fetchEffects, printDryRun } from "../volume/preview.ts";
 
 export const remove = command({
   usage: "node rm [OPTIONS] NODE [NODE...]",
@@ -38,11 +38,6 @@ export const remove = command({
       }
       return printDryRun(context, effects);
     }
-    // Without --force, the managers reject the removal of a node whose data is needed.
-    const losses =
-      values.force === true ? (await Promise.all(names.map((name) => listLosses(context, name)))).flat() : [];
-    if (losses.length > 0)
-      await confirmDataLoss(context, { yes: values.yes, summary: formatEffects(losses).join("\n") });
     return await removeEach(context, names, async (name) => {
       const volumes = await findVolumesWithData(context, name);
       await context.api.delete(`/nodes/${encodeURIComponent(name)}`, query);

@@ -4,6 +4,7 @@ import { waitForServices } from "../../client/service/wait.ts";
 import { listRotationWarnings, planRotation, storeVersion, switchServices } from "../../client/stack/rotation.ts";
 import type { SecretConfigKind } from "../../client/stack/secret-config.ts";
 import { type Command, command } from "../command.ts";
+import { yesFlag } from "../confirm.ts";
 import { boolFlag, durationFlag } from "../flag.ts";
 import { readContent } from "./create.ts";
 
@@ -23,6 +24,7 @@ export function defineRotateCommand(kind: SecretConfigKind): Command {
       resume: boolFlag("Update the services that still use an older version, without storing new content"),
       detach: boolFlag("Exit immediately instead of waiting for the services to converge", "d"),
       timeout: durationFlag("Maximum time to wait for the services to converge, or 0 for no limit (default 10m)"),
+      ...(kind === "secret" && { yes: yesFlag }),
     },
     arguments: { min: 1, max: 2 },
     run: async (context, { resume = false, detach, timeout }, [name = "", file]) => {

@@ -2,6 +2,7 @@ import type { Api } from "../../client/api/api.ts";
 import { convertLocalMounts, listLocalMounts } from "../../client/compose/convert/local-mounts.ts";
 import { checkStack } from "../../client/compose/convert/validate-stack.ts";
 import type { LoadResult } from "../../client/compose/load/loader.ts";
+import { listVariableUses } from "../../client/compose/load/variable-uses.ts";
 import type { Compose } from "../../client/compose/schema/compose-file.ts";
 import { CliError } from "../../client/error.ts";
 import { deployStack } from "../../client/stack/deploy-stack.ts";
@@ -96,6 +97,7 @@ export const deploy = command({
       compose,
       disabled,
       strayKeyServices: loaded.strayKeyServices,
+      variables: listVariableUses(Object.keys(compose.services ?? {}), loaded.diagnostics),
       plan,
       options: values,
       ...(preview && { preview }),

@@ -2,19 +2,20 @@ import { withAuthWarnings } from "../../client/service/auth-warnings.ts";
 import { waitForRemoval } from "../../client/stack/previews.ts";
 import { removeStack, waitForTasks } from "../../client/stack/remove.ts";
 import { command } from "../command.ts";
+import { yesFlag } from "../confirm.ts";
 import { boolFlag } from "../flag.ts";
 
 export const remove = command({
   usage: "stack rm [OPTIONS] STACK [STACK...]",
   summary: "Remove one or more stacks",
   about:
-    "Remove the services, secrets, configs and networks of one or more stacks. Volumes are not removed, except those of a preview. Use --detach=false to wait until the tasks have stopped.",
+    "Remove the services, secrets, configs and networks of one or more stacks. Volumes are not removed, except those of a preview. A stack with data needs a confirmation. Use --detach=false to wait until the tasks have stopped.",
   examples: [
     ["skein stack rm shop", "Remove a stack"],
     ["skein stack rm --detach=false shop", "Remove a stack and wait for its tasks to stop"],
   ],
   next: "skein stack ls",
-  flags: { detach: boolFlag("Do not wait for the tasks to stop (default true)", "d") },
+  flags: { detach: boolFlag("Do not wait for the tasks to stop (default true)", "d"), yes: yesFlag },
   arguments: { min: 1 },
   run: (context, values, stacks) =>
     withAuthWarnings(context, async () => {

@@ -168,7 +168,7 @@ export async function abandonUnusedCopies({ skein, state, session }: Takeover, {
     const isUsedCopyAbandoned = copies.some((copy) => mountingNodeIds.includes(copy.NodeID) && !isCurrentCopy(copy));
     if (mountingNodeIds.length === 1 && isUsedCopyAbandoned)
       await skein.post(`${path}/use?node=${mountingNodeIds[0]}&empty=true`);
-    else for (const { NodeID } of unusedCopies) await skein.post(`${path}/forget?node=${NodeID}`);
+    else for (const { NodeID } of unusedCopies) await skein.post(`${path}/forget?node=${NodeID}&accept=*`);
     for (const { Hostname } of unusedCopies)
       session.log(`Volume ${name}: Skein ignores the unused copy on ${Hostname}`);
   }

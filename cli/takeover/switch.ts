@@ -227,7 +227,7 @@ export async function updateServices(
 /** Returns false if the service has changed since it was read. */
 export async function writeSpec(api: NodeApi, { ID, Version }: Service, spec: ServiceSpec): Promise<boolean> {
   try {
-    await api.post(`/services/${ID}/update?version=${Version.Index}&registryAuthFrom=spec`, spec);
+    await api.post(`/services/${ID}/update?version=${Version.Index}&registryAuthFrom=spec&accept=*`, spec);
     return true;
   } catch (error) {
     if (isVersionConflict(error)) return false;

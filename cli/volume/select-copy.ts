@@ -93,7 +93,9 @@ async function postVolumeDecisions(
   { action, query, "dry-run": isDryRun, yes }: Decision,
 ): Promise<number> {
   const effects: string[] = [];
-  for (const name of yes === true && isDryRun !== true ? [] : names) {
+  // The leader's gate asks before `forget` abandons data.
+  const prompts = action === "use" && yes !== true;
+  for (const name of prompts || isDryRun === true ? names : []) {
     try {
       effects.push(...(await fetchEffects(context, getVolumePath(name), { ...query, action })));
     } catch (error) {
@@ -103,7 +105,7 @@ async function postVolumeDecisions(
     }
   }
   if (isDryRun === true) return printDryRun(context, effects);
-  await confirmDataLoss(context, { yes, summary: formatEffects(effects).join("\n") });
+  if (prompts) await confirmDataLoss(context, { yes, summary: formatEffects(effects).join("\n") });
   return await forEachName(context, names, async (name) => {
     const path = `${getVolumePath(name)}/${action}`;
     const { Warnings } = await context.api.post<VolumeDecision>(path, { query });

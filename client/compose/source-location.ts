@@ -1,4 +1,5 @@
 import { assert } from "../../base/assert.ts";
+import type { VariableState } from "../../model/labels/variables.ts";
 import { CliError } from "../error.ts";
 import { truncate } from "../text/table.ts";
 import { createParseBudget, type ParseBudget, ParseLimitError } from "./load/parse-budget.ts";
@@ -53,6 +54,8 @@ export interface Diagnostics {
   readonly bases: Map<string, Set<string>>;
   /** The keys that renamed services have in the files. */
   readonly originalServiceKeys: Map<string, string>;
+  /** The state of each variable that a service uses, by the key of the service. */
+  readonly variableUses: Map<string, Map<string, VariableState>>;
   readonly budget: ParseBudget;
   /**
    * The source locations of list items and mapping values, keyed by the parsed object. Lookups still work after files
@@ -72,6 +75,7 @@ export function createDiagnostics(): Diagnostics {
     strayKeys: [],
     bases: new Map(),
     originalServiceKeys: new Map(),
+    variableUses: new Map(),
     budget: createParseBudget(),
     origins: new WeakMap(),
     files: [],

@@ -1,4 +1,6 @@
 import type { Service } from "../../model/api/responses.ts";
+import { variablesLabel } from "../../model/labels/stack.ts";
+import { formatVariables } from "../../model/labels/variables.ts";
 import { listLostSettings } from "../compose/convert/change-details.ts";
 import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
 import { findOrphans } from "../compose/convert/removals.ts";
@@ -42,13 +44,24 @@ export async function prepareDeployment({ api, terminal }: ClientContext, reques
   return deployment;
 }
 
-function toFileService({ stack, compose }: StackRequest, key: string, existing: readonly Service[]): FileService {
+function toFileService(
+  { stack, compose, variables }: StackRequest,
+  key: string,
+  existing: readonly Service[],
+): FileService {
   const { secrets, configs } = getRequestedFiles(stack, compose.services?.[key] ?? {}, compose);
-  const spec = toServiceSpec(stack, key, compose, {
+  const converted = toServiceSpec(stack, key, compose, {
     secrets: secrets.map(({ source, reference }) => ({ ...reference, SecretID: "", SecretName: source })),
     configs: configs.map(({ source, reference }) => ({ ...reference, ConfigID: "", ConfigName: source })),
   });
-  const before = existing.find(({ Spec }) => Spec.Name === spec.Name);
+  const before = existing.find(({ Spec }) => Spec.Name === converted.Name);
+  const uses = variables?.get(key);
+  // A file without variables, such as an export, keeps the record for the next deploy of the original file.
+  const record = uses === undefined ? before?.Spec.Labels[variablesLabel] : formatVariables(uses);
+  const spec = {
+    ...converted,
+    Labels: { ...converted.Labels, ...(record !== undefined && { [variablesLabel]: record }) },
+  };
   if (before === undefined) return { key, before, spec };
   // An export names the running image with its digest. A new label for the same image would run a job again.
   const { Image } = spec.TaskTemplate.ContainerSpec;

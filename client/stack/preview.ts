@@ -13,6 +13,8 @@ export async function previewStack(context: ClientContext, request: StackRequest
   const deployment = await prepareDeployment(context, request);
   const { stack, plan, existing, orphans, pruned } = deployment;
   const response = await previewDeployment(context, deployment);
+  if (response.Losses !== undefined)
+    context.terminal.warn("note: the deploy needs a confirmation or --yes, because it causes a loss\n");
   const changes = toStackChanges(response.Changes, existing);
   const orphanChanges = orphans
     .filter(({ Spec }) => !changes.some(({ kind, name }) => kind === "service" && name === Spec.Name))

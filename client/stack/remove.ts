@@ -25,6 +25,8 @@ export async function removeStack(context: ClientContext, stack: string): Promis
     const objects = await listStackObjects(api, stack);
     if (objects.length === 0 && rounds === 0) terminal.warn(`Nothing found in stack: ${stack}\n`);
     if (objects.length === 0) return "removed";
+    // Docker Swarm does not have this route.
+    if (rounds === 0) await ignoreNotFound(api.post(`/skein/v1/stacks/${encodeURIComponent(stack)}/removal`));
     const hasNewObjects = objects.some(({ id }) => !seenIds.has(id));
     if (hasNewObjects && rounds === maxRounds) {
       terminal.warn(`Stack ${stack} was recreated by a concurrent deploy\n`);

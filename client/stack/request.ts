@@ -1,4 +1,5 @@
 import type { Service } from "../../model/api/responses.ts";
+import type { VariableState } from "../../model/labels/variables.ts";
 import type { messageLengthMax, StackDeployRequest, StackRollbackRequest } from "../../model/stack/api.ts";
 import type { PreviewOptions } from "../../model/stack/preview.ts";
 import type { PinnedImage } from "../api/image.ts";
@@ -33,6 +34,8 @@ export interface StackRequest extends Review {
   readonly disabled: readonly string[];
   /** Services with a misplaced or misspelled `x-skein` key. */
   readonly strayKeyServices?: readonly string[];
+  /** The state of each variable that a service uses, by the key of the service. */
+  readonly variables?: ReadonlyMap<string, ReadonlyMap<string, VariableState>>;
   readonly options: RevisionOptions & {
     readonly atomic?: boolean | undefined;
     readonly prune?: boolean | undefined;

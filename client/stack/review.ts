@@ -50,6 +50,6 @@ export async function previewReviewed(
 
 function printNew({ terminal }: ClientContext, { response, remarks = [] }: Submission, printed: Set<string>): void {
   const warnings = [...remarks, ...response.Warnings].filter((warning) => !printed.has(warning));
-  printWarnings(terminal, warnings, response.Notes);
+  printWarnings(terminal, warnings, response.Notes, response.Confirmations);
   for (const warning of warnings) printed.add(warning);
 }

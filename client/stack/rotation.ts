@@ -1,5 +1,6 @@
 import type { SecretOrConfig, Service, Whoami } from "../../model/api/responses.ts";
 import type { IngressResponse } from "../../model/http/ingress.ts";
+import { rotatedLabel } from "../../model/stack/file-versions.ts";
 import { type Api, ApiError } from "../api/api.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { listLabelReferences, renameRouteReferences, toRouteKeys } from "../compose/convert/route-references.ts";
@@ -92,23 +93,24 @@ export function listUses(kind: SecretConfigKind, Spec: Service["Spec"]): readonl
 
 /**
  * Returns the manual steps that the user must take after rotating to the version `newName`. Without these steps, the
- * rotation would be incomplete or later reverted.
+ * rotation would be incomplete or in conflict with a compose file.
  */
 export function listRotationWarnings(plan: RotationPlan, newName: string): readonly string[] {
   const { kind, newest, users, ingressFlags } = plan;
   const owner = newest.Spec.Labels[stackLabel];
+  const effect = kind === "secret" ? "is refused" : "undoes this rotation";
   const stacks = new Set(users.flatMap(({ service }) => service.Spec.Labels[stackLabel] ?? []));
   return [
     ...(owner === undefined
       ? []
       : [
-          `The next deploy of stack ${owner} undoes this rotation, unless you also update the source of this ${kind} in the compose file.`,
+          `The next deploy of stack ${owner} ${effect}, unless you also update the source of this ${kind} in the compose file.`,
         ]),
     ...[...stacks]
       .filter((stack) => stack !== owner)
       .map(
         (stack) =>
-          `The next deploy of stack ${stack} undoes this rotation, unless you set "name: ${newName}" for this external ${kind} in the compose file.`,
+          `The next deploy of stack ${stack} ${effect}, unless you set "name: ${newName}" for this external ${kind} in the compose file.`,
       ),
     ...ingressFlags.map(
       (flag) => `The ingress settings are not updated. To update them, run: skein ingress update ${flag} ${newName}`,
@@ -126,7 +128,8 @@ export async function storeVersion(context: ClientContext, plan: RotationPlan, c
     throw new CliError(
       `the name of the next version, ${nextName}, exceeds ${maxNameLength} characters: create a ${kind} with a shorter name and update the services`,
     );
-  const { [versionLabel]: _, ...Labels } = newest.Spec.Labels;
+  const { [versionLabel]: _, ...labels } = newest.Spec.Labels;
+  const Labels = kind === "secret" && stackLabel in labels ? { ...labels, [rotatedLabel]: "true" } : labels;
   return await storeFile(context, kind, { ...newest.Spec, Name: baseName, Labels, Data: content });
 }
 

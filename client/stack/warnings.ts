@@ -2,11 +2,19 @@ import { CliError } from "../error.ts";
 import type { Terminal } from "../terminal.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 
-/** Prints warnings from the managers. `notes` has the warnings that --strict accepts. */
-export function printWarnings(terminal: Terminal, warnings: readonly string[], notes: readonly string[] = []): void {
-  const noteSet = new Set(notes);
+/** Prints warnings from the managers. `notes` has the warnings that --strict accepts, and `losses` those of the gate. */
+export function printWarnings(
+  terminal: Terminal,
+  warnings: readonly string[],
+  notes: readonly string[] = [],
+  losses: readonly string[] = [],
+): void {
+  const levels = new Map([
+    ...notes.map((text) => [text, "note"] as const),
+    ...losses.map((text) => [text, "loss"] as const),
+  ]);
   for (const warning of warnings)
-    terminal.warn(`${noteSet.has(warning) ? "note" : "warning"}: ${indentContinuationLines(warning)}\n`);
+    terminal.warn(`${levels.get(warning) ?? "warning"}: ${indentContinuationLines(warning)}\n`);
 }
 
 /** Implements --strict. The caller has printed the warnings. */

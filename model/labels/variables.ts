@@ -16,3 +16,10 @@ export function parseVariables(labels: Labels): ReadonlyMap<string, VariableStat
     }),
   );
 }
+
+export function formatVariables(states: ReadonlyMap<string, VariableState>): string {
+  return [...states]
+    .map(([name, state]) => (state === "set" ? name : `${name}:${state}`))
+    .sort()
+    .join(",");
+}

@@ -8,11 +8,14 @@ export const fileKinds = ["secret", "config"] as const;
 /** On every version except the first. The value is the name of the first version. */
 const versionLabel = "skein.version-of";
 
+/** On a version that a rotation has stored, until a deploy has the same content. */
+export const rotatedLabel = "skein.rotated";
+
 export function toVersion(spec: SecretOrConfigSpec, Name: string): SecretOrConfigSpec {
   return Name === spec.Name ? spec : { ...spec, Name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };
 }
 
-function getVersionNumber({ Name, Labels }: NamedLabels): number {
+export function getVersionNumber({ Name, Labels }: NamedLabels): number {
   const first = Labels[versionLabel];
   return (first !== undefined && Number(Name.slice(first.length + 1))) || 1;
 }

@@ -1,4 +1,5 @@
 import { isHttpLabel } from "../../../model/http/route.ts";
+import { variablesLabel } from "../../../model/labels/stack.ts";
 import { getMode } from "../../../model/service/service.ts";
 import type {
   ContainerSpec,
@@ -271,7 +272,7 @@ function exportUpdateConfig(config: UpdateConfig = {}): object {
 
 /** Removes the labels that every deploy adds. */
 export function withoutStackLabels(labels: Readonly<Record<string, string>> = {}): object {
-  const { [namespaceLabel]: _, [imageLabel]: __, ...userLabels } = labels;
+  const { [namespaceLabel]: _, [imageLabel]: __, [variablesLabel]: ___, ...userLabels } = labels;
   return userLabels;
 }
 

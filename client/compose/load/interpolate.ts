@@ -1,6 +1,8 @@
+import type { VariableState } from "../../../model/labels/variables.ts";
 import { truncate } from "../../text/table.ts";
 import { attempt, childLocation, fail, type SourceLocation, type Variables, warn } from "../source-location.ts";
 import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
+import { recordVariable } from "./variable-uses.ts";
 
 /** Interpolates ${VARIABLES} in every nested string. Keys are not interpolated. */
 export function interpolate(value: unknown, location: SourceLocation): unknown {
@@ -33,6 +35,7 @@ export function isUnsetVariableWarning(warning: string): boolean {
 interface InterpolationReporter {
   readonly fail: (message: string) => never;
   readonly warn: (message: string) => void;
+  readonly use?: (name: string, state: VariableState) => void;
   readonly budget: ParseBudget;
 }
 
@@ -43,6 +46,7 @@ function createReporter(location: SourceLocation): InterpolationReporter {
   return {
     fail: (message) => fail(location, message),
     warn: (message) => warn(location, message),
+    use: (name, state) => recordVariable(location, name, state),
     budget: location.source.budget,
   };
 }
@@ -122,6 +126,7 @@ function resolveVariable(
   const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
   const expandOperand = (): string => expandVariables(operand, variables, report, depth + 1);
   const isMissing = operator.startsWith(":") ? (value ?? "") === "" : value === undefined;
+  report.use?.(name, (value ?? "") !== "" ? "set" : operator !== "" && isMissing ? "default" : "blank");
   switch (operator.at(-1)) {
     case "-":
       return isMissing ? expandOperand() : (value ?? "");

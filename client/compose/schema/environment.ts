@@ -3,6 +3,7 @@ import { parseEnvFile } from "../../service/spec/environment.ts";
 import { parseKeyValues } from "../../text/strings.ts";
 import { type DotenvFile, parseDotenv, parseQuotedValue } from "../load/dotenv.ts";
 import { consumeBudget, ParseLimitError } from "../load/parse-budget.ts";
+import { recordVariable } from "../load/variable-uses.ts";
 import { resolve } from "../path.ts";
 import { fail, type SourceLocation, type Variables, warn } from "../source-location.ts";
 import { bool, listOf, nullablePairs, oneOfStrings, type Parser, record, stringOrList, text } from "./parsers.ts";
@@ -21,6 +22,9 @@ export const environment: Parser<Environment> = (value, location) => {
       location,
       `the variable name "${nameWithWhitespace}" starts or ends with whitespace: remove the space next to the =`,
     );
+  for (const [name, own] of Object.entries(input))
+    if (own === null && /^\w+$/.test(name))
+      recordVariable(location, name, location.source.variables[name] ? "set" : "default");
   return fillMissingValues(input, location.source.variables);
 };
 

@@ -5,6 +5,7 @@ import { LoadingOrError } from "./components/common.tsx";
 import { useClusterSelector } from "./data/live.ts";
 import { SignInPage } from "./pages/sign-in.tsx";
 import { Routes } from "./routes.tsx";
+import { LossDialog } from "./shell/loss-dialog.tsx";
 import { Notices } from "./shell/notices.tsx";
 import { Sidebar } from "./shell/sidebar.tsx";
 import { Topbar } from "./shell/topbar.tsx";
@@ -37,6 +38,7 @@ export function App(): ReactNode {
         <LazyBoundary key={page}>{isLoaded ? <Routes /> : <LoadingOrError error={failure} />}</LazyBoundary>
       </main>
       <Notices />
+      <LossDialog />
     </div>
   );
 }

@@ -48,6 +48,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /services/create           POST /services/{}/update        DELETE /services/{}
     POST /skein/v1/previews/{}  POST /skein/v1/previews/{}/restored  DELETE /skein/v1/previews/{}
     POST /skein/v1/stacks/{}/deploy  POST /skein/v1/stacks/{}/parts  POST /skein/v1/stacks/{}/rollback
+    POST /skein/v1/stacks/{}/removal
     POST /networks/create           DELETE /networks/{}
     POST /secrets/create            POST /secrets/{}/update         DELETE /secrets/{}
     POST /configs/create            POST /configs/{}/update         DELETE /configs/{}

@@ -18,6 +18,8 @@ import { removeNode, setManager, setRole, updateNode } from "../cluster/node.ts"
 import { joinOrRejoinNode } from "../cluster/rejoin.ts";
 import { resumeFromOlderState } from "../cluster/restore.ts";
 import type { Context } from "../context.ts";
+import { passGate } from "../gate/gate.ts";
+import { listNodeLosses } from "../gate/removals.ts";
 import { rejectRemovalWithData } from "../volume.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
@@ -108,5 +110,10 @@ export function checkAndRemoveNode(
 ): CommandResult {
   rejectRemovalWithData(draft, command, context);
   if (!command.force) for (const { checkNodeRemoval } of context.features) checkNodeRemoval?.(draft, command.id);
-  return removeNode(draft, command, context);
+  const losses = command.force ? listNodeLosses(draft, command.id) : [];
+  const labels = [draft.node(command.id)?.spec.Labels ?? {}];
+  // The reasons that no confirmation can overcome are reported first.
+  const result = removeNode(draft, command, context);
+  passGate(losses, { accept: command.accept, holder: "node", labels });
+  return result;
 }

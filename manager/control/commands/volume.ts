@@ -1,6 +1,8 @@
 import { respondWithWarningList } from "../../api/command-route.ts";
 import { parseForgetVolume, parseUseVolume } from "../../api/routes/skein/cluster-volume.ts";
 import { describeTargetNode } from "../audit/describe.ts";
+import { passGate } from "../gate/gate.ts";
+import { listForgottenData } from "../gate/removals.ts";
 import { forgetVolume, reportVolumes, useVolume } from "../volume.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
@@ -31,7 +33,12 @@ export const volumeCommands = {
     ],
     access: "admin",
     audit: { table: "volume", action: "volume forget", getDetails: describeTargetNode },
-    apply: forgetVolume,
+    apply: (draft, command, context) => {
+      const losses = listForgottenData(draft, command.name, command.nodeId);
+      const result = forgetVolume(draft, command, context);
+      passGate(losses, { accept: command.accept, holder: "none" });
+      return result;
+    },
   },
   reportVolumes: { access: "admin", audit: "none", apply: reportVolumes },
 } satisfies Partial<CoreCommandTable>;

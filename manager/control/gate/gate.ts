@@ -4,7 +4,8 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 
 /* The one place that refuses a harmful write. A rollback never comes here: it keeps the things that `listLosses` names. */
 
-export interface Acceptance extends Pick<CommandEnvelope, "accept"> {
+export interface Acceptance {
+  readonly accept: CommandEnvelope["accept"];
   readonly holder: LabelHolder;
   /** The labels of the objects that the request writes or removes. */
   readonly labels?: readonly Labels[];

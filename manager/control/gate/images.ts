@@ -2,13 +2,13 @@ import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { isUnpinnedFormOf } from "../../../model/service/canonical-spec.ts";
+import { isDatabaseService } from "../../../model/service/database-service.ts";
 import { getRepository } from "../../../model/service/registry-auth.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { listDataSources } from "../../../model/stack/spec.ts";
 import { isRunning } from "../../../model/task/task.ts";
-import { runsDatabase } from "../../../model/volume/database-image.ts";
 import { formatVolumeName } from "../../../model/volume/display-name.ts";
 import type { Transition } from "./transition.ts";
 
@@ -29,7 +29,7 @@ export function listDowngrades({ before: view, changed }: Transition): readonly 
     if (current === undefined || listShared(current).length === 0) return [];
     const serving = getServingService(current).spec;
     const [from, to] = [getImage(serving), getImage(after.spec)];
-    if (isSameImage(from, to) || ![serving, after.spec].some(runsDatabase)) return [];
+    if (isSameImage(from, to) || ![serving, after.spec].some(isDatabaseService)) return [];
     if (!(compareVersions(to, from) ?? wasUsedFirst(current, to, from)) || hasFailedToRun(view, current, from))
       return [];
     const data = formatVolumeName(listShared(current).join(", "), after.spec);

@@ -3,7 +3,7 @@ import { listRouteReferences } from "../../../model/http/claims.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Secret } from "../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
-import { groupVersions } from "../../../model/stack/file-versions.ts";
+import { getVersionNumber, groupVersions, rotatedLabel } from "../../../model/stack/file-versions.ts";
 import { isSameContent } from "../secret-config.ts";
 import type { Transition } from "./transition.ts";
 
@@ -20,11 +20,27 @@ export function listRevertedSecrets({ after: view, changed }: Transition): reado
       const [used, next] = [old, updated].map((names) => versions.findLast(({ spec }) => names.has(spec.Name)));
       if (used === undefined || next === undefined || isSameContent(used.spec, next.spec)) return [];
       const older = versions.slice(0, versions.indexOf(used)).find(({ spec }) => isSameContent(spec, next.spec));
-      if (older === undefined) return [];
-      const Message = `service ${name} replaces secret ${used.spec.Name} with the older content of ${older.spec.Name}: to keep the rotation, deploy a file that reads the new content, or that defines the secret as { external: true, name: ${used.spec.Name} }`;
+      const mayBeOlder = isRotated(used) && !isRotated(next) && isDeployedVersionRemoved(used, versions);
+      if (older === undefined && !mayBeOlder) return [];
+      const content =
+        older === undefined
+          ? "content that may be from before its rotation"
+          : `the older content of ${older.spec.Name}`;
+      const Message = `service ${name} replaces secret ${used.spec.Name} with ${content}: to keep the rotation, deploy a file that reads the new content, or that defines the secret as { external: true, name: ${used.spec.Name} }`;
       return [{ Kind: "secret", Name: toLossName("secret", used.spec.Name), Service: name, Message }];
     });
   });
+}
+
+function isRotated({ spec }: Secret): boolean {
+  return spec.Labels[rotatedLabel] !== undefined;
+}
+
+/** Whether a user has removed a version that the rotations since the last deploy have replaced, such as a leaked password. */
+function isDeployedVersionRemoved(used: Secret, versions: readonly Secret[]): boolean {
+  const number = getVersionNumber(used.spec);
+  const previous = versions.find(({ spec }) => getVersionNumber(spec) === number - 1);
+  return previous === undefined ? number > 1 : isRotated(previous) && isDeployedVersionRemoved(previous, versions);
 }
 
 /** Maps the name of each secret to all versions of that secret, oldest first. */

@@ -2,9 +2,10 @@ import type { ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
 import { cancelUnfinishedRevisions } from "./control/submit.ts";
 import { createStackController } from "./io/stack-controller.ts";
+import { removalCommands } from "./removal.ts";
 
 export const managerFeature: ManagerFeature = {
-  commands,
+  commands: { ...commands, ...removalCommands },
   createControllers: (port) => [createStackController(port)],
   onClusterRestore: cancelUnfinishedRevisions,
 };

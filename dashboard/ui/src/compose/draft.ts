@@ -4,6 +4,7 @@ import { checkStack } from "../../../../client/compose/convert/validate-stack.ts
 import { parseDotenv } from "../../../../client/compose/load/dotenv.ts";
 import { loadCompose } from "../../../../client/compose/load/loader.ts";
 import { createParseBudget } from "../../../../client/compose/load/parse-budget.ts";
+import { listVariableUses } from "../../../../client/compose/load/variable-uses.ts";
 import { CliError } from "../../../../client/error.ts";
 import type { StackRequest } from "../../../../client/stack/request.ts";
 import { decodeText, toBase64 } from "../../../../client/text/encoding.ts";
@@ -102,7 +103,16 @@ export function readDraft(
   const getRegistryAuth = (image: string): Promise<string | undefined> =>
     Promise.resolve(getRegistryAuthHeader(draft, image));
   return {
-    request: { stack, compose, disabled, strayKeyServices, plan, options, getRegistryAuth },
+    request: {
+      stack,
+      compose,
+      disabled,
+      strayKeyServices,
+      variables: listVariableUses(Object.keys(compose.services ?? {}), loadedCompose.diagnostics),
+      plan,
+      options,
+      getRegistryAuth,
+    },
     warnings: [...warnings, ...loadedCompose.warnings, ...loadedCompose.notes],
   };
 }

@@ -1,12 +1,18 @@
 import { wait } from "../../../../base/io/wait.ts";
+import { sendThroughGate } from "../../../../client/api/gate.ts";
+import type { Loss } from "../../../../model/cluster/loss.ts";
+import { confirmLosses } from "./gate.ts";
 import { getAuthHeaders } from "./session.ts";
 
 /** An error response from the API. */
 export class ApiResponseError extends Error {
   readonly status: number;
-  constructor(status: number, message: string) {
+  /** Not empty if the leader has refused a write until these losses are accepted. */
+  readonly losses: readonly Loss[];
+  constructor(status: number, message: string, losses: readonly Loss[] = []) {
     super(message);
     this.status = status;
+    this.losses = losses;
   }
 }
 
@@ -30,6 +36,8 @@ type EnginePath = `/${"containers" | "exec"}/${string}`;
 
 const retryMs = 1_000;
 
+/** All requests of one operation share a signal. */
+const acceptedLosses = new WeakMap<AbortSignal, Loss[]>();
 const signalsWithChanges = new WeakSet<AbortSignal>();
 
 /** Whether a write request with this signal has succeeded. */
@@ -40,11 +48,26 @@ export function hasAppliedChanges(signal: AbortSignal): boolean {
 /**
  * Sends an API request and returns its JSON, which is assumed to match the documented type. While managers are
  * unavailable, writes are retried with the same idempotency key so that they are applied only once. The signal aborts
- * the request in flight and all retries.
+ * the request in flight and all retries. If a write would cause a loss, a dialog asks the user first.
  */
 export function callApi<ResponseBody>(path: string, options?: ReadOptions | CancellableOptions): Promise<ResponseBody>;
 export function callApi<ResponseBody>(path: EnginePath, options: RequestOptions): Promise<ResponseBody>;
-export async function callApi<ResponseBody>(path: string, options: RequestOptions = {}): Promise<ResponseBody> {
+export function callApi<ResponseBody>(path: string, options: RequestOptions = {}): Promise<ResponseBody> {
+  const { signal } = options;
+  const accepted = (signal && acceptedLosses.get(signal)) ?? [];
+  if (signal !== undefined) acceptedLosses.set(signal, accepted);
+  const withAccept = (accept: string | undefined): string =>
+    accept === undefined
+      ? path
+      : `${path}${path.includes("?") ? "&" : "?"}${new URLSearchParams({ accept }).toString()}`;
+  return sendThroughGate((accept) => sendWithRetries<ResponseBody>(withAccept(accept), options), {
+    getLosses: (error) => (error instanceof ApiResponseError ? error.losses : []),
+    confirm: (losses) => confirmLosses(losses, signal),
+    accepted,
+  });
+}
+
+async function sendWithRetries<ResponseBody>(path: string, options: RequestOptions): Promise<ResponseBody> {
   const { method = "GET", retryTimeoutMs = 30_000, signal } = options;
   // Container and exec requests are forwarded to a Docker Engine, which does not support idempotency keys.
   const usesIdempotencyKey = method !== "GET" && !/^\/(?:containers|exec)\//.test(path);
@@ -79,18 +102,17 @@ async function send(path: string, { method = "GET", body, headers, signal }: Req
 
 export async function toResponseError(response: Response): Promise<Error> {
   const { status, statusText, headers } = response;
-  const message = parseErrorMessage(await response.text()) ?? `${status} ${statusText}`;
+  const { message = `${status} ${statusText}`, Losses } = parseError(await response.text());
   return status === 502 || headers.has("retry-after")
     ? new UnreachableError(message)
-    : new ApiResponseError(status, message);
+    : new ApiResponseError(status, message, Losses);
 }
 
-function parseErrorMessage(text: string): string | undefined {
+function parseError(text: string): { readonly message?: string; readonly Losses?: readonly Loss[] } {
   try {
-    const { message } = JSON.parse(text) as { message?: string };
-    return message;
+    return { ...(JSON.parse(text) as object) };
   } catch {
-    return text === "" ? undefined : text;
+    return text === "" ? {} : { message: text };
   }
 }
 

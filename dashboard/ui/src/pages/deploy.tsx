@@ -3,6 +3,7 @@ import { type ReactNode, useEffect, useRef, useState } from "react";
 import { Link } from "wouter";
 import type { StackRevisionSummary } from "../../../../model/stack/api.ts";
 import { CommandLine } from "../components/common.tsx";
+import { Callout } from "../components/resource/callout.tsx";
 import { ServiceTable } from "../components/service/service-table.tsx";
 import { isUpdating, UpdateSteps } from "../components/service/update-steps.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
@@ -48,12 +49,7 @@ export function DeployPage(): ReactNode {
         </h1>
       </div>
       {step === "edit" && <DraftForm draft={draft} hasError={error !== ""} />}
-      {step === "plan" &&
-        state.warnings.map((warning) => (
-          <p key={warning} className="error warning">
-            {warning}
-          </p>
-        ))}
+      {step === "plan" && state.warnings.map((text) => <Finding key={text} text={text} />)}
       {step === "plan" && <Plan changes={state.changes} />}
       {step === "failed" && <StackRestore stack={stack} />}
       {step === "watching" && <p className="soft">The deploy continues if you close this tab.</p>}
@@ -71,6 +67,12 @@ export function DeployPage(): ReactNode {
       </div>
     </>
   );
+}
+
+/** Shows a line that the CLI would print. A loss needs a confirmation, whereas a note needs no attention. */
+function Finding({ text }: { readonly text: string }): ReactNode {
+  if (text.startsWith("loss: ")) return <Callout level="blocked">{text}</Callout>;
+  return text.startsWith("note: ") ? <Callout level="info">{text}</Callout> : <p className="error warning">{text}</p>;
 }
 
 /** Offers the rollback of the whole stack, unless the managers have already started it. */

@@ -20,6 +20,7 @@ import { handleRestore, handleVerify, readRunRequest, respondWithRuns } from "..
 import { findRun } from "../api/status-routes.ts";
 import { handleAddTarget, handleUpdateTarget } from "../api/target-routes.ts";
 import { advanceBackups } from "./advance.ts";
+import { restoreThroughGate } from "./gate.ts";
 import { requestPruning } from "./prune.ts";
 import { backUpCluster, backUpService, cancelRun, restoreService, verifyBackups } from "./requests.ts";
 import { applyJobReport, applySnapshotList } from "./steps.ts";
@@ -136,7 +137,7 @@ export const commands: CommandTable<BackupCommand> = {
     ],
     access: requireOwnBackups,
     audit: { ...auditAs("service", "backup restore"), getDetails: describeRestore },
-    apply: restoreService,
+    apply: restoreThroughGate,
   },
   recoverService: {
     routes: [

@@ -22,7 +22,7 @@ export function* gateDeploy(
     ({ Kind }) => !isPreview || Kind === "access" || Kind === "variable",
   );
   const labels = transition.services.flatMap(({ after }) => (after === undefined ? [] : [after.spec.Labels]));
-  const acceptance = { ...(accept && { accept }), holder: "service", labels } as const;
+  const acceptance = { accept, holder: "service", labels } as const;
   if (isDryRun !== true) passGate(losses, acceptance);
   return { losses, unaccepted: listUnaccepted(losses, acceptance) };
 }

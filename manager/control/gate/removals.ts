@@ -1,0 +1,56 @@
+import type { NodeId } from "../../../base/id.ts";
+import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
+import type { Volume } from "../../../model/cluster/volume.ts";
+import { getNodeName } from "../../../model/node/description.ts";
+import { isDeletedCopy, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
+import { listStandbyCopies } from "../../../model/volume/standby.ts";
+import type { IndexedView } from "../../store/reads.ts";
+import { createUserLookup, followsVolumes } from "../../volume/copies.ts";
+import { describeStandbyOf } from "../../volume/recovery.ts";
+
+/* Lists the losses of the commands that give up stored data without changing a service. */
+
+/** Lists the data that services need on the node, and the standby copies that the node stores. */
+export function listNodeLosses(view: IndexedView, id: NodeId): readonly Loss[] {
+  const [findUsers, hostname] = [createUserLookup(view), getNodeName(view, id)];
+  const data = [...view.volumes()].flatMap((copy): readonly Loss[] => {
+    const users = copy.nodeId === id && hasData(copy) ? findUsers(copy).filter(followsVolumes) : [];
+    const names = users.map(({ spec }) => spec.Name).join(", ");
+    const Message = `the data of volume ${copy.name} on ${hostname} becomes unavailable, and service ${names} waits until the host rejoins: to keep the data, move or recover the service first`;
+    return users.length === 0 ? [] : [{ Kind: "data", Name: toLossName("data", copy.name), Message }];
+  });
+  const standbys = listStandbyCopies(view)
+    .filter(({ to }) => to === id)
+    .flatMap(({ volumes }) => volumes)
+    .map((name): Loss => {
+      const Message = `the standby copy of volume ${name} on ${hostname} becomes unavailable: to keep a copy, drain the node, and wait until "skein volume ls" shows the copy on another node`;
+      return { Kind: "standby", Name: toLossName("standby", name), Message };
+    });
+  return [...data, ...standbys];
+}
+
+export function listForgottenData(view: IndexedView, name: string, nodeId: NodeId): readonly Loss[] {
+  const copies = [...view.volumesNamed(name)].filter(hasData);
+  const copy = copies.find((each) => each.nodeId === nodeId);
+  if (copy === undefined) return [];
+  const standby = describeStandbyOf(view, name, ({ from }) => from === nodeId);
+  const effect = copies.length === 1 ? "the next task starts with an empty volume" : "tasks use the other copies";
+  const Message = `the data of volume ${name} on ${copy.hostname} is abandoned, and ${effect}${standby === undefined ? "" : `, although ${standby} instead`}`;
+  return [{ Kind: "data", Name: toLossName("data", name), Message }];
+}
+
+/** `volumes` is empty for a dump that is loaded into a running database. */
+export function listRestoreLosses(Service: string, volumes: readonly string[]): readonly Loss[] {
+  if (volumes.length === 0) {
+    const Message = `the restore replaces the live data of service ${Service}, and keeps no copy of it: to keep a copy, run "skein backup run ${Service}" first`;
+    return [{ Kind: "data", Name: toLossName("data", Service), Service, Message }];
+  }
+  return volumes.map((name) => {
+    const Message = `service ${Service} switches from the current data of volume ${name} to the backup, which lacks all later writes`;
+    return { Kind: "data", Name: toLossName("data", name), Service, Message };
+  });
+}
+
+function hasData(copy: Volume): boolean {
+  return mayHoldLocalData(copy) && copy.content !== "empty" && !isDeletedCopy(copy);
+}
