@@ -241,13 +241,13 @@ test("`backup prune --dry-run` lists the expired backups", async () => {
 });
 
 test.each([
-  ["backup restore --detach db", "n\n", 0],
-  ["backup restore --detach db", "y\n", 1],
+  ["service recover --from-backup --detach db", "n\n", 0],
+  ["service recover --from-backup --detach db", "y\n", 1],
   ["backup prune --detach db", "", 0],
   ["backup prune --detach --yes db", "", 1],
 ])("`%s` with piped output and the terminal input %j starts %i runs", async (line, reply, count) => {
   const started = { Plan, Runs: ["r1"], Warnings: [] };
-  respond({ restore: started, prune: started });
+  respond({ recover: started, prune: started });
   vi.spyOn(process, "stdin", "get").mockReturnValue(Object.assign(Readable.from([reply]), { isTTY: true }));
   onTestFinished(() => void vi.restoreAllMocks());
   expect((await run(line)).exitCode).toBe(1 - count);

@@ -117,10 +117,10 @@ test.each([
 ])(
   "prints the correct warning about the next stack deploy when the stack uses %s",
   async (_, secret, warning, fixed) => {
-    const deploy = (key: object): Promise<Outcome> => {
+    const deploy = (key: object, flags = ""): Promise<Outcome> => {
       const file = { services: { web: { image: "nginx", secrets: ["key"] } }, secrets: { key } };
       writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
-      return run("stack deploy -d --resolve-image=never -c compose.yml shop");
+      return run(`stack deploy -d --resolve-image=never -c compose.yml shop${flags}`);
     };
     writeFileSync(join(directory, "source"), "old");
     if ("external" in secret) await run("secret create shop_key old");
@@ -128,10 +128,26 @@ test.each([
     expect((await run("secret rotate -d shop_key new")).stderr).toContain(warning);
     await deploy(fixed);
     expect(getContainer("shop_web")?.Secrets).toMatchObject([{ SecretName: "shop_key.2" }]);
-    await deploy(secret);
+    await expect(deploy(secret)).rejects.toThrow("skein.accept=secret:shop_key.2");
+    await deploy(secret, " --yes");
     expect(getMountedContent("shop_web")).toBe("old");
   },
 );
+
+test("refuses the old content after its version was removed, until a deploy has the rotated content", async () => {
+  const file = { services: { web: { image: "nginx", secrets: ["key"] } }, secrets: { key: { file: "source" } } };
+  writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+  const deploy = (content: string): Promise<Outcome> => {
+    writeFileSync(join(directory, "source"), content);
+    return run("stack deploy -d --resolve-image=never shop");
+  };
+  await deploy("old");
+  await run("secret rotate shop_key new");
+  await run("secret rm shop_key");
+  await expect(deploy("old")).rejects.toThrow("may be from before its rotation");
+  for (const content of ["new", "third"]) await deploy(content);
+  expect(getMountedContent("shop_web")).toBe("third");
+});
 
 test("warns that the ingress settings still refer to the previous version", async () => {
   await run("secret create token old");

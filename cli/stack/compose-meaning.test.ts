@@ -23,13 +23,13 @@ afterEach(async () => {
 const run = (...args: string[]): Promise<Outcome> => skein(args, { host: cluster.host, directory });
 const getService = (key: string) => assertPresent(cluster.world.state.serviceByName(`shop_${key}`), key);
 
-function tryDeploy(file: object): Promise<Outcome> {
+function tryDeploy(file: object, ...flags: string[]): Promise<Outcome> {
   writeFileSync(`${directory}/compose.yml`, JSON.stringify(file));
-  return run("stack", "deploy", "-d", "--resolve-image=never", "shop");
+  return run("stack", "deploy", "-d", "--resolve-image=never", ...flags, "shop");
 }
 
-async function deploy(file: object): Promise<void> {
-  const { exitCode, stderr } = await tryDeploy(file);
+async function deploy(file: object, ...flags: string[]): Promise<void> {
+  const { exitCode, stderr } = await tryDeploy(file, ...flags);
   expect(exitCode, stderr).toBe(0);
 }
 
@@ -170,10 +170,11 @@ describe("a service with a limited restart policy", () => {
   });
 });
 
-test("warns if a service loses the mount that has its data", async () => {
+test("refuses a deploy in which a service loses the mount that has its data", async () => {
   const file = (...volumes: string[]) => ({ services: { db: { image: "a", volumes } }, volumes: { data: {} } });
   await deploy(file("/srv:/a"));
   expect((await tryDeploy(file("data:/a"))).stderr).toContain("no longer mounts /srv");
+  await deploy(file("data:/a"), "--yes");
   expect((await tryDeploy(file())).stderr).toContain("no longer mounts shop_data");
 });
 
@@ -229,7 +230,7 @@ test("creates a renamed volume on the node to which the same deploy sends a late
     const side = { image: "a", volumes: [`${node}:/a:ro`] };
     const placement = { constraints: [`node.hostname == ${node}`] };
     const db = { image: "a", volumes: [`${node}:/a`], depends_on: ["side"], deploy: { placement } };
-    await deploy({ services: { side, db }, volumes: { [node]: {} } });
+    await deploy({ services: { side, db }, volumes: { [node]: {} } }, "--yes");
     const tasks = [...cluster.world.state.tasks()].filter(({ desiredState }) => desiredState === "running");
     expect(tasks.map(({ nodeId }) => nodeId)).toEqual([node, node]);
   }

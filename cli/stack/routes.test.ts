@@ -378,7 +378,7 @@ test.each([
   ],
 ])("keeps a path protected during a deploy when %s", async (_, before, after, steps) => {
   await deploy(createStack(...before));
-  const { exitCode, stdout } = await deploy(createStack(...after));
+  const { exitCode, stdout } = await deploy(createStack(...after), "--yes");
   expect([exitCode, listSteps(stdout)]).toEqual([0, steps]);
 });
 
@@ -418,7 +418,7 @@ test("reserves a new protected path before it creates a public route that the pa
 
 test("creates no reservation when a protected route only changes its restrictions", async () => {
   await deploy(createSplitStack("intranet"));
-  const { stdout, stderr } = await deploy(createSplitStack("intranet").replace("10.0.0.0/8", "192.0.2.0/24"));
+  const { stdout, stderr } = await deploy(createSplitStack("intranet").replace("10.0.0.0/8", "10.1.0.0/16"));
   expect([listSteps(stdout), stderr]).toEqual([["Updating service shop_intranet"], ""]);
 });
 
@@ -450,10 +450,10 @@ test.each([
   expect((await deploy(earlier)).exitCode).toBe(0);
 });
 
-test("warns if a deploy leaves a protected path to a public route", async () => {
+test("refuses a deploy that leaves a protected path to a public route", async () => {
   await deploy(combinedStack);
   const { stderr: warning } = await deploy(createStack(createService("web", publicRoute)));
-  expect(warning).toContain(`now serves a.test/admin: if the path must stay`);
+  expect(warning).toContain("skein.accept=access:a.test/admin+allow");
 });
 
 test("removes a stack's public route before the protected path within it", async () => {

@@ -219,6 +219,7 @@ describe("errors", () => {
     await run("stack", "rm", "counter");
     const removed = stub.writes().map(({ call }) => call.replace(/a+$/, ""));
     expect(removed).toEqual([
+      "POST /skein/v1/stacks/counter/removal",
       ...["DELETE /services/servicecounter_agent", "DELETE /services/servicecounter_redis"],
       ...[
         "DELETE /services/servicecounter_web",

@@ -51,7 +51,7 @@ export async function measurePreviews(): Promise<readonly Row[]> {
     await Promise.all(names.slice(start, start + timedCount).map(deployPreview));
   const after = await measureIdle(pids);
   const removal = await measureSeconds(() => skein(["stack", "rm", "--detach=false", `shop--${names[0]}`]));
-  await skein(["stack", "rm", "--detach=false", "shop", ...names.slice(1).map((name) => `shop--${name}`)]);
+  await skein(["stack", "rm", "--yes", "--detach=false", "shop", ...names.slice(1).map((name) => `shop--${name}`)]);
   const sorted = seconds.toSorted((left, right) => left - right).map((each) => each.toFixed(1));
   return [
     {

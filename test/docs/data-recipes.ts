@@ -86,7 +86,7 @@ export const dataRecipes: readonly Recipe[] = [
         addTarget("revert"),
         ...startService("shop_db", "reverted_data", "--label skein.backup.to=revert"),
         "skein backup run shop_db",
-        "skein backup restore shop_db",
+        "skein backup restore --yes shop_db",
       ],
     ),
     replace: [[/shop_data\.before-\w+/, "$(skein volume ls | grep -o '^reverted_data.before-[a-z0-9]*')"]],

@@ -24,30 +24,43 @@ function* listOpenedRoutes({ before: view, changed }: Transition): Pausable<read
       return spec === undefined ? [] : listUrlSharers(view, before, spec).filter((labels) => !owners.has(labels));
     }),
   );
-  const weakened = listWeakenedUrls(
-    yield* flatMapPausably(routed, ({ before }) => listLabeledRoutes(before?.spec.Labels ?? {})),
-    yield* flatMapPausably(routed, ({ after }) => listLabeledRoutes(after?.spec.Labels ?? {})),
-    yield* flatMapPausably(sharers, listLabeledRoutes),
-  );
-  const bySource = [...Map.groupBy(weakened, ({ source }) => source).values()];
-  const pairs = bySource.flatMap((urls) => [...Map.groupBy(urls, ({ fallback }) => fallback).values()]);
-  return yield* flatMapPausably(pairs, ([url, ...more]) => {
-    if (url === undefined) return [];
-    const { host, path, source, fallback, keys } = url;
-    const subject = path === "/" ? host : host + path;
-    const urls = more.length === 0 ? subject : `${subject} and ${more.length} more`;
-    const remaining = new Map(listAccessLabels(fallback.labels, fallback.route.name));
-    const Service = owners.get(source.labels) ?? owners.get(fallback.labels) ?? "";
-    return keys.flatMap((key): readonly Loss[] => {
-      const allow = key === "allow" ? remaining.get(key) : undefined;
-      // Other passwords or another sign-in service still restrict the route.
-      if (allow === undefined && remaining.has(key)) return [];
-      const added = allow === undefined ? [] : listOutside(allow.split(","), source.route.allow ?? []);
+  const old = yield* flatMapPausably(routed, ({ before }) => listLabeledRoutes(before?.spec.Labels ?? {}));
+  const updated = yield* flatMapPausably(routed, ({ after }) => listLabeledRoutes(after?.spec.Labels ?? {}));
+  const others = yield* flatMapPausably(sharers, listLabeledRoutes);
+  const weakened = listWeakenedUrls(old, updated, others);
+  if (weakened.length === 0) return [];
+  const settings = indexAccessSettings([...updated, ...others]);
+  // A route can have 100 hosts, so each route reports only its first URL for the same cause.
+  const bySource = Map.groupBy(weakened, ({ source }) => source);
+  return yield* flatMapPausably(bySource, ([source, urls]) => {
+    const openings = urls.flatMap(({ host, path, fallback, keys }) => {
+      const successors = findAccessSources(settings, fallback, host);
+      const Service = owners.get(source.labels) ?? owners.get(fallback.labels);
+      return keys.flatMap((key) => {
+        const successor = successors.get(key);
+        // Other passwords or another sign-in service still restrict the route.
+        if (successor !== undefined && key !== "allow") return [];
+        const added = listOutside(successor?.route.allow ?? [], source.route.allow ?? []);
+        return [{ url: path === "/" ? host : host + path, key, added, Service }];
+      });
+    });
+    const causes = Map.groupBy(openings, ({ key, added }) => [key, ...added].join("+"));
+    return [...causes].flatMap(([cause, [first, ...more]]): readonly Loss[] => {
+      if (first === undefined) return [];
+      const { url, key, added, Service } = first;
+      const subject = `${Service === undefined ? "the change" : `service ${Service}`} opens ${url}${more.length === 0 ? "" : ` and ${more.length} more`}`;
       const Message =
-        allow === undefined
-          ? `service ${Service} opens ${urls}, which is protected by ${key}: to keep the protection, set ${key} on the route that serves it`
-          : `service ${Service} opens ${urls} to ${added.join(", ")}: to keep the protection, restore the allow list`;
-      return [{ Kind: "access", Name: toLossName("access", [subject, key, ...added].join("+")), Service, Message }];
+        added.length === 0
+          ? `${subject}, which is protected by ${key}: to keep the protection, set ${key} on the route that serves it`
+          : `${subject} to ${added.join(", ")}: to keep the protection, restore the allow list`;
+      return [
+        {
+          Kind: "access",
+          Name: toLossName("access", `${url}+${cause}`),
+          ...(Service !== undefined && { Service }),
+          Message,
+        },
+      ];
     });
   });
 }

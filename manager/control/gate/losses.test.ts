@@ -123,6 +123,11 @@ test.each<[string, StackFile, StackFile]>([
   ["a stopped set", { db: `replicas=3 ${members}` }, { db: `replicas=0 ${members}` }],
   ["a narrower allow list", { web: allow("10.0.0.0/8") }, { web: allow("10.1.0.0/16") }],
   ["a protected URL that moves with its protection", { old: allow("10.0.0.0/8") }, { new: allow("10.0.0.0/8") }],
+  [
+    "a new path of a protected site",
+    { web: allow("10.0.0.0/8") },
+    { web: allow("10.0.0.0/8"), api: route("skein.http.path=/api") },
+  ],
   ["a protected site that is taken down", { web: allow("10.0.0.0/8") }, { web: "" }],
   ["a port that is closed", { web: "port=81:80 skein.publish-on=127.0.0.1" }, { web: "" }],
   ["a removed environment variable", { web: "env=KEY=1" }, { web: "" }],

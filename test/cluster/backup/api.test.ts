@@ -353,7 +353,11 @@ test("fails to list the backups of the cluster state if their repository is miss
 test("finishes a restore that the previous leader started", async () => {
   isStalled = true;
   polls.length = 0;
-  const [id] = (await post("/services/shop_db/restore", {})).body.Runs;
+  expect(await post("/services/shop_db/restore", {})).toMatchObject({
+    status: 409,
+    body: { Losses: [{ Kind: "data" }] },
+  });
+  const [id] = (await post("/services/shop_db/restore?accept=*", {})).body.Runs;
   await until("the first poll", async () => polls.some((poll) => poll.id.startsWith(id)));
   const leader = await until("a leader", async () => findLeader());
   managers = managers.filter((each) => each !== leader);

@@ -126,7 +126,7 @@ export class RandomSwarm {
         await this.#setPower(name, false);
         return await this.#setPower(name, true);
       case "remove":
-        await this.#request(this.#manager, "DELETE", `/nodes/${this.#getNodeId(name)}?force=1`);
+        await this.#request(this.#manager, "DELETE", `/nodes/${this.#getNodeId(name)}?force=1&accept=*`);
         return;
       case "wipe":
         return await this.#wipe(name);
@@ -263,7 +263,7 @@ export class RandomSwarm {
       ...gone.Spec,
       Role: "worker",
     });
-    const reply = await this.#request(via, "DELETE", `/nodes/${gone.ID}?force=1`);
+    const reply = await this.#request(via, "DELETE", `/nodes/${gone.ID}?force=1&accept=*`);
     return `removal of ${gone.ID} returned ${reply.status} ${reply.body.message}`;
   }
 

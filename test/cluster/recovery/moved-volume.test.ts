@@ -38,7 +38,7 @@ describe.runIf(hasMountNamespaces)("a state restore from before a volume changed
     await run(restored, "swarm", "restore", "--key-file", "key", "swarm.age");
     const untilReason = (service: string, text: string) =>
       until(text, async () => (await run(restored, "service", "ps", "--no-trunc", service)).includes(text));
-    await run(restored, "node", "rm", "--force", "m1");
+    await run(restored, "node", "rm", "--force", "--yes", "m1");
     await run(source, "swarm", "reconnect", restored.address);
     await untilReason("recovered", "waiting for a volume report from w2");
     await run(target, "swarm", "reconnect", restored.address);

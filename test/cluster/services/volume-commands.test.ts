@@ -90,7 +90,7 @@ test("keeps a volume that was recreated or selected after the leader's check", a
 });
 
 test("lists a refilled volume as unconfirmed, and protects the last usable copy", async () => {
-  await cli("volume forget db_data --node w2");
+  await cli("volume forget --yes db_data --node w2");
   const leftover = `skein-move-${"b".repeat(25)}-0123456789ab`;
   await addCopy(leftover, { "skein.staging": "move" });
   for (const [content, state] of [
@@ -195,13 +195,15 @@ test("runs a one-off task on the empty copy that a manual copy fills", async () 
   expect(nodeId).toBe(world.node("w2").node.state().nodeId);
 });
 
-test("previews the removal of a node with data, and prompts only at a terminal", async () => {
+test("previews the removal of a node with data, and requires a confirmation", async () => {
   expect(await cli("node rm --dry-run w2")).toMatchObject(failure("is not down"));
   expect((await cli("node rm --dry-run --force w2")).stdout).toContain("volume db_data on w2 unavailable");
   const stdin = vi
     .spyOn(process, "stdin", "get")
     .mockReturnValue(Object.assign(Readable.from(["n\n"]), { isTTY: true }));
   expect(await cli("node rm --force w2").finally(() => stdin.mockRestore())).toMatchObject(failure("Canceled"));
+  expect(await cli("node rm --force w2")).toMatchObject(failure("set the node label skein.accept=db_data"));
+  await cli("node update --label-add skein.accept=db_data w2");
   expect(await cli("node rm --force w2")).toMatchObject({ exitCode: 0 });
   expect((await cli("service explain db")).stdout).toContain("The data on w2 is unavailable: if the data");
 });

@@ -163,7 +163,7 @@ test("restoring a stop-mode backup replaces the data and keeps the previous volu
   await skein("backup run shop_db");
   await eventually("the database to start", async () => (await shop.exec("pg_isready -q && echo up || :")) === "up");
   await shop.exec("psql -c 'drop table pgbench_history'; echo newer > /lite/note");
-  const [, previous] = /(shop_lite\.before-\w+)/.exec(await skein("backup restore shop_db")) ?? [];
+  const [, previous] = /(shop_lite\.before-\w+)/.exec(await skein("backup restore --yes shop_db")) ?? [];
   await shop.exec("sh /checks/check.sh; test ! -e /lite/note");
   expect(await shop.exec("stat -c '%u %a' /data")).toBe("999 700");
   expect(await shop.exec("stat -c '%u:%g' /lite; stat -c '%u:%g %a %h' /lite/two")).toBe("7:8\n7:8 4750 2");
@@ -192,13 +192,13 @@ test("a dump is listed as a backup only if the dump command succeeds, and the re
   await skein("backup verify shop_db");
   expect(await restic("dump --tag complete,mode=command latest dump | tail -n 8")).toContain("dump complete");
   await shop.exec("psql -c 'delete from pgbench_history'");
-  await skein("backup restore shop_db");
+  await skein("backup restore --yes shop_db");
   await shop.exec("test -s /lite/db"); // The dump does not contain this volume.
   await shop.exec("sh /checks/check.sh");
 });
 
 test("a dump is not restored by a command that ignores it, or over files that it lacks", async () => {
-  const restore = () => shop.attempt("m1", "skein backup restore shop_db");
+  const restore = () => shop.attempt("m1", "skein backup restore --yes shop_db");
   await configure({ "restore-command": "head -n 50 | psql -q" });
   expect((await restore()).stderr).toMatch(/left \d+ of the dump's \d+ bytes unread/);
 

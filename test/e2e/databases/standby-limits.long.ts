@@ -133,7 +133,7 @@ test("restarts on the current data when the switch to a kept copy fails midway",
   keptChecksum = await execInService("w2", "db", "md5sum", "/data/blob");
   await disks[1]?.cutPower();
   await untilStandby(({ IsSourceLost }) => IsSourceLost);
-  await skein("m1", "volume", "forget", "db", "--node", "w2");
+  await skein("m1", "volume", "forget", "--yes", "db", "--node", "w2");
   const { KeptCopies } = await untilStandby((status) => status.KeptCopies !== undefined);
   // The script writes the clock after the blob.
   await findContainer("m1", "db");

@@ -132,6 +132,6 @@ test("recovers the newest copies, whether or not the state backup has a record o
   await run("w1", `${advice} --yes --quiet`);
   for (const name of services) expect(await query("w1", name, "select count(*) from orders")).toBe("100");
 
-  await run("w1", "node rm --force m1");
+  await run("w1", "node rm --force --yes m1");
   await eventually("the cleanup", async () => (await engine("w1", "volume", "ls", "-qf", "name=skein-standby")) === "");
 });

@@ -81,5 +81,5 @@ export async function requestRoutes(host: string, services: number): Promise<rea
 }
 
 export async function removeFeatureStack(): Promise<void> {
-  await skein("m1", "stack", "rm", stack);
+  await skein("m1", "stack", "rm", "--yes", stack);
 }

@@ -161,7 +161,7 @@ test("drops no requests while a deploy renames the authentication service", asyn
     for (const name of ["login", "gate", "sso"]) expect(await deploy(name)).toContain("Removing service");
     expect(await deploy("id", "id.test")).toContain("Removing service");
   });
-  await skein("m1", "stack", "rm", "--detach=false", "wiki");
+  await skein("m1", "stack", "rm", "--yes", "--detach=false", "wiki");
 });
 
 test("restarts a proxy that was killed", async () => {

@@ -160,7 +160,7 @@ describe(`a cluster from ${previousCommit} that uses the optional features`, () 
   });
 
   test("restores the earlier build's backup, and makes a new backup", async () => {
-    await skein("backup restore shop_db");
+    await skein("backup restore --yes shop_db");
     expect(await cluster.execIn("shop_db", "cat /data/value")).toBe("backed-up");
     await skein("backup run shop_db");
     await skein("backup verify shop_db");

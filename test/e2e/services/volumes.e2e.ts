@@ -64,7 +64,7 @@ test("places a task on the node that has its volume when the stack is recreated"
   await skein("m1", "stack", "deploy", "-c", file, "follow");
   const [{ host } = { host: "" }] = await waitForContainers("follow_db", 1);
   await write(host, "follow_data", "precious");
-  await skein("m1", "stack", "rm", "follow");
+  await skein("m1", "stack", "rm", "--yes", "follow");
   const there = ["--replicas", "2", "--constraint", `node.hostname==${host}`];
   await docker("m1", "service", "create", "-d", "--name", "busy", ...there, ...sleeper);
   await skein("m1", "stack", "deploy", "-c", file, "follow");
@@ -107,7 +107,9 @@ test("finds a volume's data after its node rejoins the swarm", async () => {
   await docker("w1", "swarm", "leave", "--force");
   await waitForTaskError("rejoin", "which is down");
   expect((await dockerTry("m1", "node", "rm", second)).stderr).toContain("stores the data of volume follow_rejoin");
-  expect((await skeinTry("m1", "node", "rm", "--force", second)).stderr).toContain("follow_rejoin (used by rejoin)");
+  expect((await skeinTry("m1", "node", "rm", "--force", "--yes", second)).stderr).toContain(
+    "follow_rejoin (used by rejoin)",
+  );
   await waitForTaskError("rejoin", "skein volume forget follow_rejoin --node w1");
   await docker("w1", "swarm", "join", "--token", token, manager);
   expect(await read("rejoin")).toBe("w1 precious");

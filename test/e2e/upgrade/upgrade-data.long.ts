@@ -125,7 +125,7 @@ test("restores and backs up on a worker that runs the previous version", async (
   await forEachStack(async (stack) => {
     await exec(stack, "echo mistake >/data/value");
     if (stack === "path") await exec(stack, "rm /outside/file");
-    await skein(`backup restore ${stack}_db`);
+    await skein(`backup restore --yes ${stack}_db`);
     expect(await exec(stack, "cat /data/value")).toBe("before");
     await exec(stack, "echo mixed >/data/value; mkdir -p /outside; echo skipped >/outside/file");
     await skein(`backup run ${stack}_db`);
@@ -135,11 +135,11 @@ test("restores and backs up on a worker that runs the previous version", async (
 test("restarts no task when the worker is upgraded and the stacks are deployed again", () => upgrade("w1"));
 
 test("restores the backups of the older build, but deletes no anonymous volume with data", async () => {
-  await expect(skein("backup restore path_db")).rejects.toThrow("the restore would delete /outside");
+  await expect(skein("backup restore --yes path_db")).rejects.toThrow("the restore would delete /outside");
   await exec("path", "rm /outside/file");
   await forEachStack(async (stack) => {
     await exec(stack, "echo mistake >/data/value");
-    await skein(`backup restore ${stack}_db`);
+    await skein(`backup restore --yes ${stack}_db`);
     expect(await exec(stack, "cat /data/value")).toBe("mixed");
   });
 });

@@ -32,6 +32,14 @@ async function submit(shown: string): Promise<void> {
   await dialog().waitFor({ state: "detached" });
 }
 
+/** Submits a change that the leader refuses until its loss is accepted. */
+async function submitLoss(shown: string): Promise<void> {
+  await dialog().getByText(shown).first().waitFor();
+  await dialog().locator("button[type=submit]").click();
+  await page.getByRole("button", { name: "Accept and continue" }).click();
+  await page.locator("[role=dialog]").first().waitFor({ state: "detached" });
+}
+
 async function openMenuAction(menu: string, action: string): Promise<void> {
   await user.press(`Actions for ${menu}`);
   await page.getByRole("menuitem", { name: action, exact: true }).click();
@@ -109,7 +117,7 @@ describe("volumes", () => {
     await dialog().getByText("The backup is 2 h old").waitFor();
     expect(await dialog().textContent()).toMatch(/All data in shop_data on w1 is replaced.*Its task then stops/);
     expect(storage.simulation.runs.map(({ kind }) => kind)).not.toContain("restore");
-    await submit(`skein backup restore --backup ${older} shop_db`);
+    await submitLoss(`skein backup restore --backup ${older} shop_db`);
     await user.waitForText("Restore in progress");
     storage.simulation.settle();
     await user.waitForText("Restore completed");
@@ -136,7 +144,7 @@ describe("volumes", () => {
     await field("Service name").fill("blog_db");
     await user.press("Find backups");
     await dialog().getByText("the backup was made by service blog_db").waitFor();
-    await submit(`skein backup restore --backup ${id} --from=blog_db shop_db`);
+    await submitLoss(`skein backup restore --backup ${id} --from=blog_db shop_db`);
     expect(storage.simulation.runs.at(-1)).toMatchObject({ kind: "restore", backupId: id, volumes: ["shop_data"] });
   });
 
@@ -147,7 +155,7 @@ describe("volumes", () => {
     const id = storage.simulation.runs.find(({ kind, slot }) => kind === "backup" && slot === 2)?.id;
     await open("/volumes/shop_data");
     await user.press("Restore", row("replica 2"));
-    await submit(`skein backup restore --backup ${id} --slot=2 shop_db`);
+    await submitLoss(`skein backup restore --backup ${id} --slot=2 shop_db`);
     expect(storage.simulation.runs.at(-1)).toMatchObject({ kind: "restore", slot: 2, backupId: id });
   });
 
@@ -160,7 +168,8 @@ describe("volumes", () => {
     await user.waitForText("Verification completed");
     await user.waitForText("only the restore is tested");
     storage.simulation.node("w1").failing = "restore";
-    await user.confirmAction("Restore", "is replaced.");
+    await user.openAction("Restore");
+    await submitLoss("is replaced.");
     storage.simulation.settle();
     await page.getByRole("region", { name: "Restore failed" }).getByText("no space left on device").waitFor();
   });
@@ -197,7 +206,7 @@ describe("volumes", () => {
     await user.visit("/volumes/blog_data");
     await openMenuAction("the copy on w1", "Abandon this copy");
     await dialog().getByText("the next task starts with an empty volume").waitFor();
-    await submit("skein volume forget blog_data --node w1");
+    await submitLoss("skein volume forget blog_data --node w1");
     expect([...storage.rows.volumesNamed("blog_data")].filter(({ nodeId }) => nodeId === "w1")).toMatchObject([
       { isStale: true },
     ]);

@@ -132,6 +132,6 @@ describe.each(["rabbitmq", "redis"])("%s", (stack) => {
     const stored = new Set(splitLines(await exec("m1", "writer", "python3", "/writer.py", stack)));
     console.log(`${stack}: ${acknowledged.length} acknowledged writes`);
     expect(acknowledged.filter((item) => !stored.has(item))).toEqual([]);
-    await skein("m1", "stack", "rm", "--detach=false", stack);
+    await skein("m1", "stack", "rm", "--yes", "--detach=false", stack);
   });
 });

@@ -91,7 +91,7 @@ test.concurrent.for(databases)(
       await drill.waitForStandby("the first standby copy", ({ Copy }) => Copy !== undefined);
 
       const restoreStart = Date.now();
-      await drill.run(`backup restore ${service}`);
+      await drill.run(`backup restore --yes ${service}`);
       const restoreEnd = Date.now();
       const isKept = (at: number): boolean => at < backupStart || at > restoreEnd;
       await drill.waitForWrites();

@@ -44,7 +44,7 @@ test("restores the dump into a new set, and all its members receive the data", a
     const sql = "select count(*) from orders where item = 'in-the-backup'";
     await expect.poll(() => shop.query(host, sql, "drill"), { timeout: 60_000 }).toBe("1");
   }
-  await shop.sh("m1", "skein stack rm drill");
+  await shop.sh("m1", "skein stack rm --yes drill");
 });
 
 test("replaces a server that is lost for good, and loses no order", async () => {
@@ -61,10 +61,10 @@ test("replaces a server that is lost for good, and loses no order", async () => 
   // A second member must not stop while this server is down.
   await shop.deploy("2", "--detach");
   await expect.poll(() => shop.sh("m1", "skein service explain shop_etcd"), { timeout: 60_000 }).toMatch(/majority/);
-  await shop.sh("m1", `skein node demote ${lost}; skein node rm --force ${lost}`);
+  await shop.sh("m1", `skein node demote ${lost}; skein node rm --force --yes ${lost}`);
   const volumes = await shop.sh("m1", `skein volume ls --node ${lost} --format '{{.Name}}'`);
   expect(volumes).toMatch(/^shop_db-\d$/m);
-  await shop.sh("m1", `skein volume forget ${volumes.match(/^shop_.*/gm)?.join(" ")} --node ${lost}`);
+  await shop.sh("m1", `skein volume forget --yes ${volumes.match(/^shop_.*/gm)?.join(" ")} --node ${lost}`);
   for (const name of ["docker", "skein"]) rmSync(`${lab.host(lost).stateDirectory}/${name}`, { recursive: true });
   await lab.up({ managers: 3, workers: 0, agents: true, images: [] });
   await shop.deploy("2");
