@@ -98,7 +98,7 @@ describe("concurrent deploys of the same files", () => {
 test("concurrent deploys of different files leave the services matching one of the files", async () => {
   const directories = [checkout("1"), checkout("2")];
   // Each file has its own secret, so the second round returns to earlier content.
-  const line = ["stack", "deploy", "--yes", "-d", "--resolve-image=never", "-c", "compose.yml", "shop"];
+  const line = [...deploy, "--yes"];
   for (let round = 0; round < 2; round += 1) {
     const outcomes = await cluster.runConcurrently(directories.map((directory) => deployWithSkein(directory, line)));
     expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);

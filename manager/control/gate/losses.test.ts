@@ -59,6 +59,12 @@ test.each<[string, StackFile, StackFile, string]>([
   ["a lower version of a database", { db: pg("data", "16.2") }, { db: pg("data", "15-alpine") }, "image:postgres:16.2"],
   ["a lower version under another name", { pg: pg("data") }, { db: pg("data", "9.6") }, "image:postgres:16"],
   ["the end of a standby copy", { db: `${pg("data")} skein.standby=1h` }, { db: pg("data") }, "standby:data"],
+  [
+    "an inherited allow list that is switched off",
+    { web: allow("10.0.0.0/8"), api: route("skein.http.path=/api") },
+    { web: allow("10.0.0.0/8"), api: `${allow("off")} skein.http.path=/api` },
+    "access:a.test/api+allow",
+  ],
   ["a removed allow list", { web: allow("10.0.0.0/8") }, { web: route() }, "access:a.test+allow"],
   [
     "a wider allow list",
