@@ -18,6 +18,7 @@ import type { ContainerStatus } from "./container.ts";
 import { getFullDiskDelay, withoutBlocker } from "./full-disk-restart.ts";
 import { decideResume, getProbeTime, type HealthProbe, hasJustResumed, interruptedError } from "./interruption.ts";
 import { decideRestart, type LocalReport, leaderlessGraceMs } from "./local-restart.ts";
+import { listKeptVolumes, listUntrackedData } from "./replica-data.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
 import { getRouteReadiness, listCheckedPorts, type PortCheck, type RouteReadiness } from "./route-readiness.ts";
 
@@ -50,6 +51,8 @@ export interface TaskContext {
    * True if a volume's options are changing, and the container must wait for the previous task to release that volume.
    */
   readonly awaitsVolume?: boolean;
+  /** The names from `listUntrackedData` that this process has passed to the volume store. */
+  readonly trackedData?: readonly string[];
   readonly path: DataPlaneStatus;
   readonly stop?: StopProgress;
   /** True if the host or the engine has stopped the container, until the task resumes. */
@@ -110,6 +113,8 @@ export type Step =
   | { readonly do: "restoreFiles" }
   /** Erase the secret files of a task that never runs again. */
   | { readonly do: "eraseSecrets" }
+  /** Make the node report and keep the data with these names. */
+  | { readonly do: "track"; readonly names: readonly string[] }
   /** Run the container's health check once. */
   | { readonly do: "probe" }
   /** Wait until the container listens on these ports, up to a timeout. */
@@ -285,6 +290,8 @@ function stepStarting(context: TaskContext, item: TaskItem, now: MonotonicTime):
   if (container.state === "exited") return reportExit(context, container, now);
   if (container.health === "unhealthy" || context.stop !== undefined) return stepStop(context, now, "unhealthy");
   if (container.health === "starting" && context.healthProbe?.hasPassed !== true) {
+    if (hasUnreportedVolumes(context))
+      return reportStatus(context, { ...starting, ...(context.report?.isStarted && { isStarted: true }) });
     if (awaitsNames(context, item)) return reportStatus(context, { ...starting, isStarted: true });
     const until = context.report?.isInterrupted ? getProbeTime(context.reportedAt, context.healthProbe) : never;
     return now < until ? { do: "wait", until } : { do: "probe" };
@@ -330,13 +337,21 @@ function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): 
   // Once the worker has begun to stop the container, it continues even if the container becomes healthy again.
   const isUnhealthy = container.health === "unhealthy" || context.stop !== undefined;
   if (isUnhealthy) return stepStop(context, now, "unhealthy");
+  const names = listUntrackedData(context);
+  if (names.length > 0) return { do: "track", names };
   // A label change can give a running task a new route port.
   const routes = getRouteReadiness(context, item);
   if (routes === undefined) return { do: "check", ports: listCheckedPorts(item) };
   const { closedPorts } = routes;
-  return hasUnreportedNames(context) || !isSame(context.report?.closedPorts, closedPorts)
+  return hasUnreportedNames(context) ||
+    hasUnreportedVolumes(context) ||
+    !isSame(context.report?.closedPorts, closedPorts)
     ? reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) })
     : awaitNextCheck(item, routes, now);
+}
+
+function hasUnreportedVolumes(context: TaskContext): boolean {
+  return !isSame(listKeptVolumes(context), context.report?.keptVolumes);
 }
 
 function resumeOnFullDisk(context: TaskContext, item: TaskItem, now: MonotonicTime): Step | undefined {
@@ -499,9 +514,7 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
   const hostPorts = item?.ports.filter((port) => port.PublishMode === "host") ?? [];
   const containerId = container?.id ?? report?.containerId;
   const checks = update.state === "running" ? getCheckResults(context) : undefined;
-  const anonymousVolumes = (container?.mounts ?? [])
-    .filter(({ volume = "", isWritable }) => isWritable && isAnonymousVolumeName(volume))
-    .map(({ target }) => target);
+  const keptVolumes = listKeptVolumes(context);
   return {
     taskId: assertPresent(item, "the assignment of a reported task").id,
     ...update,
@@ -516,7 +529,7 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
     ...(container !== undefined &&
       (container.state === "exited" || container.exitCode !== 0) && { exitCode: container.exitCode }),
     ...(hostPorts.length > 0 && { hostPorts }),
-    ...(anonymousVolumes.length > 0 && { anonymousVolumes }),
+    ...(keptVolumes && { keptVolumes }),
     ...findReportedNames(context),
   };
 }

@@ -14,7 +14,6 @@ export interface ReplicaStatus {
   readonly pullProgress?: string;
   /** Set if the newest task uses a cached image because its pull failed. */
   readonly imageWarning?: string;
-  readonly volumeWarning?: string;
   readonly isRunning: boolean;
   /** The task failed and will not be replaced, or the port of its route has not opened in time. */
   readonly hasFailedPermanently: boolean;
@@ -272,7 +271,7 @@ function buildReplicaStatus(tasks: readonly Task[], restartsOnExit: boolean): Om
   const hasFailedPermanently = (isFinished && hasFailed) || newest?.Status.RoutePorts === "overdue";
   const hasCompleted = isFinished && state === "complete";
   if (newest === undefined || !(hasActiveTask || hasFailed || hasCompleted)) return undefined;
-  const { Message: message = "", ImageWarning: imageWarning, VolumeWarning: volumeWarning } = newest.Status;
+  const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
   // Images are pulled in the "preparing" and "starting" states. During a pull, the status message shows the progress. A
   // message that only repeats the state's name is not a progress report.
   const isPulling = (state === "preparing" || state === "starting") && message !== "" && message !== state;
@@ -282,7 +281,6 @@ function buildReplicaStatus(tasks: readonly Task[], restartsOnExit: boolean): Om
     ...(!isRunning && findCrash(tasks)),
     ...(isPulling && { pullProgress: message }),
     ...(imageWarning !== undefined && { imageWarning }),
-    ...(volumeWarning !== undefined && { volumeWarning }),
     // A task that was replaced while it waited keeps its last reason, which no longer applies.
     error:
       tasks

@@ -243,9 +243,7 @@ export function createPoller(
 export function printTaskWarnings({ terminal }: ClientContext, views: readonly Convergence[]): void {
   const warnings = views
     .flatMap((view) => view.slots)
-    .flatMap(({ name, imageWarning, volumeWarning }) =>
-      [imageWarning, volumeWarning].flatMap((text) => (text === undefined ? [] : [{ name, text }])),
-    );
+    .flatMap(({ name, imageWarning }) => (imageWarning === undefined ? [] : [{ name, text: imageWarning }]));
   for (const [warning, affected] of Map.groupBy(warnings, ({ text }) => text)) {
     const more = affected.length > 1 ? ` and ${affected.length - 1} more` : "";
     terminal.warn(`${escapeLine(`warning: ${affected[0]?.name}${more}: ${warning}`)}\n`);

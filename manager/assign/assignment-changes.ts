@@ -28,6 +28,7 @@ import { getPeerEncryption } from "./peer-encryption.ts";
 import { cannotStopTasks, canTakeOver, isStranded } from "./replaced-addresses.ts";
 import { getIngressPorts, getPublishOptions, hasNetwork } from "./shared-items.ts";
 import { findStackNameReaders } from "./stack-names.ts";
+import { getTaskDataFingerprint } from "./task-data.ts";
 import { findUsedVolumeReaders } from "./used-volumes.ts";
 
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
@@ -97,6 +98,9 @@ export class AssignmentChanges {
       case "service":
         this.#collectServiceChange(pair.row, pair.before);
         this.#collectRouteChange(asId(pair.id), pair.row, pair.before);
+        if (pair.row && pair.before && getTaskDataFingerprint(pair.row) !== getTaskDataFingerprint(pair.before))
+          for (const { nodeId } of this.#view.tasksOfService(pair.row.id))
+            if (nodeId !== undefined) this.own.add(nodeId);
         for (const id of findStackNameReaders(this.#view, pair.row, pair.before, this.#visitedStacks)) this.own.add(id);
         return;
       case "task":

@@ -9,6 +9,7 @@ import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/no
 import { getTaskRegistryAuth } from "../../model/release/hold.ts";
 import { getAuthForImage } from "../../model/service/registry-auth.ts";
 import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
 import { getPreviewId } from "../../model/stack/preview.ts";
 import {
   type AssignmentItem,
@@ -16,6 +17,7 @@ import {
   type PortItem,
   type SecretOrConfigItem,
   type SelfItem,
+  type TaskData,
   type TaskItem,
 } from "../../model/task/assignment.ts";
 import { getHostPortState } from "../../model/task/backends.ts";
@@ -28,6 +30,7 @@ import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6 } from "./port-ipv6.ts";
 import { getPublishOptions, toBackends } from "./shared-items.ts";
 import { buildStackNames } from "./stack-names.ts";
+import { buildTaskData } from "./task-data.ts";
 import { buildUsedVolumes } from "./used-volumes.ts";
 
 /** Caches the assignment for each stored object. Callers get the same assignment instance until the object changes. */
@@ -35,10 +38,12 @@ export class ItemCache {
   readonly #tasks = new WeakMap<Task, { readonly item: TaskItem; readonly registryAuth: string | undefined }>();
   readonly #secretsAndConfigs = new WeakMap<object, SecretOrConfigItem>();
 
-  task(task: Task, registryAuth: string | undefined): TaskItem {
+  task(task: Task, registryAuth: string | undefined, data?: TaskData): TaskItem {
     const cached = this.#tasks.get(task);
-    if (cached !== undefined && cached.registryAuth === registryAuth) return cached.item;
-    const item = buildTaskItem(task, registryAuth && getAuthForImage(registryAuth, task.spec.ContainerSpec.Image));
+    if (cached !== undefined && cached.registryAuth === registryAuth && isSame(cached.item.data, data))
+      return cached.item;
+    const auth = registryAuth && getAuthForImage(registryAuth, task.spec.ContainerSpec.Image);
+    const item = { ...buildTaskItem(task, auth), ...(data && { data }) };
     this.#tasks.set(task, { item, registryAuth });
     return item;
   }
@@ -73,7 +78,14 @@ export function buildNodeItems(
   const tasks = getAssignedTasks(view, node, guard);
   const activeTasks = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
   const buildItem = (task: Task, service = view.service(task.serviceId)): TaskItem =>
-    withStoredImage(view, memory.task(task, getTaskRegistryAuth(service, task)));
+    withStoredImage(
+      view,
+      memory.task(
+        task,
+        getTaskRegistryAuth(service, task),
+        guard.make(task, () => buildTaskData(service, task)),
+      ),
+    );
   const jobs = features.flatMap(({ listJobs }) => guard.make(node, () => listJobs?.(view, node, buildItem)) ?? []);
   const tasksToRun = [...activeTasks, ...jobs.flatMap(({ task }) => task ?? [])];
   return [

@@ -2,8 +2,8 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
+import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import { checkNames } from "../../model/labels/checks.ts";
-import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { recordDown } from "../../model/node/flapping.ts";
 import { getExhaustedDirectories } from "../../model/node/full-disk.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -14,6 +14,8 @@ import { withHostRecovery } from "../../model/task/host-recovery.ts";
 import { redactOutput } from "../../model/task/redact-output.ts";
 import { isCommand } from "../../model/task/role.ts";
 import { compareStates, isLive, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
+import { getAnonymousVolumeName } from "../../model/volume/anonymous-name.ts";
+import type { DataMount } from "../../model/volume/data-mount.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
 import { observeStandalone } from "./network/standalone.ts";
@@ -75,7 +77,7 @@ function observeReport(draft: Draft, nodeId: NodeId, received: TaskReport, now: 
   const report = withoutExpiredGrace(draft, stored, redactChecks(draft, stored, received));
   // The node confirms that an abandoned task has stopped. The task may be orphaned, so its state need not advance.
   const known = stored.isAbandoned === true && isTerminal({ status: report }) ? omit(stored, ["isAbandoned"]) : stored;
-  const task = isHostFault(draft, known, report) ? withHostRecovery(known, now) : known;
+  const task = withKeptVolumes(isHostFault(draft, known, report) ? withHostRecovery(known, now) : known, report);
   if (task !== stored) draft.put("task", task);
   const { away, ...present } = task; // A report about the task shows that its node is reachable again, so clear the `away` flag.
   if (report.isInterrupted === true && report.state === "starting") observeInterruption(draft, task, report, now);
@@ -88,7 +90,9 @@ function observeReport(draft: Draft, nodeId: NodeId, received: TaskReport, now: 
     else draft.put("task", { ...task, away: away ?? now, status: { ...status, isInterrupted: true } });
   } else if (report.state === task.status.state) {
     const statusWithNames = withReportedDetails(endInterruption(getConfirmedStatus(task), report, now), report, now);
-    const status = hasNewError(task, report) ? { ...statusWithNames, error: report.error } : statusWithNames;
+    const status = hasNewError(task, report)
+      ? { ...statusWithNames, error: report.error }
+      : endWait(statusWithNames, report);
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }
   const wasPrimary = away === undefined && passesPrimaryCheck(task);
@@ -160,7 +164,12 @@ function endInterruption(status: TaskStatus, { pid }: TaskReport, now: Instant):
   return { ...omit(status, ["isInterrupted"]), timestamp: now, ...(pid !== undefined && { pid }) };
 }
 
-/** Whether the report contains a new error for a task that the worker cannot stop. */
+/** A starting task has an error while it waits for another container to release its data. */
+function endWait(status: TaskStatus, { state, error }: TaskReport): TaskStatus {
+  return state === "starting" && error === undefined && status.error !== undefined ? omit(status, ["error"]) : status;
+}
+
+/** Whether the report contains a new error for a task that waits, or that the worker cannot stop. */
 function hasNewError(task: Task, report: TaskReport): report is TaskReport & { readonly error: string } {
   return !isTerminal(task) && report.error !== undefined && report.error !== task.status.error;
 }
@@ -174,7 +183,15 @@ function isForwardTransition(task: Task, { state }: TaskReport): boolean {
   return compareStates(state, task.status.state) > 0;
 }
 
-const maxAnonymousVolumes = 10;
+/** A node cannot claim the volumes of other services, because it can report only its own kind of names. */
+function withKeptVolumes(task: Task, { keptVolumes = [] }: TaskReport): Task {
+  const reported = keptVolumes
+    .filter(({ name, target }) => isAnonymousVolumeName(name) || name === getAnonymousVolumeName(task, target))
+    .map(({ name, target }): DataMount => ({ kind: "anonymous", name, target }));
+  const isKnown = ({ name }: DataMount): boolean =>
+    task.anonymousVolumes?.some((known) => known.name === name) === true;
+  return reported.every(isKnown) ? task : { ...task, anonymousVolumes: reported };
+}
 
 /**
  * Builds the task's new status. It uses the leader's clock instead of the worker's, because delays and time windows
@@ -185,9 +202,6 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
   const kept = omit(task.status, ["error", "isInterrupted"]);
   // Accept at most one host port for each port in the task's spec, so that a node cannot inflate the stored task.
   const boundPorts = hostPorts.slice(0, task.ports.length);
-  const anonymousVolumes = hasNodeVolumes(task.spec)
-    ? report.anonymousVolumes?.slice(0, maxAnonymousVolumes)
-    : undefined;
   return {
     ...kept,
     state,
@@ -198,7 +212,6 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
     ...(pid === undefined ? {} : { pid }),
     ...(exitCode === undefined ? {} : { exitCode }),
     ...(boundPorts.length === 0 ? {} : { hostPorts: boundPorts }),
-    ...(anonymousVolumes && { anonymousVolumes }),
     ...(state === "running" || isUnreportedReleaseRun(task, report) ? { runningAt: now } : {}),
   };
 }

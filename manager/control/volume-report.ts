@@ -2,7 +2,6 @@ import type { Instant } from "../../base/clock.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import {
   getVolumeStoreId,
-  isAnonymousVolumeName,
   maxVolumesPerNode,
   type ReportedVolume,
   type Volume,
@@ -33,6 +32,7 @@ import {
   isDataNeeded,
   isReportAwaited,
   isUsedByService,
+  mayBeUnreported,
 } from "../volume/copies.ts";
 import { isBeingReplaced } from "../volume/recovery.ts";
 import { applyCopyEvent, type CopyEvent } from "../volume/transitions.ts";
@@ -107,7 +107,7 @@ function handleUnreportedCopy(draft: Draft, copy: Volume, { storeId, isPartial =
   }
   // A volume that is missing from the report may still have its data. That is possible if the node now uses a
   // different volume store, or if the report is incomplete.
-  if (belongsToOtherStore(copy, storeId) || isPartial || isAnonymousVolumeName(copy.name)) {
+  if (belongsToOtherStore(copy, storeId) || isPartial || mayBeUnreported(copy)) {
     if (!mayHoldLocalData(copy) && mayBeMounted(copy)) applyCopyEvent(draft, copy, { kind: "drop" });
     return;
   }

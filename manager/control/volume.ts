@@ -28,7 +28,6 @@ import {
   setVolumeNode,
 } from "../operations/shared-copies.ts";
 import type { Draft } from "../store/draft.ts";
-import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, followsVolumes, inferCopies, isDetached } from "../volume/copies.ts";
 import { describeFailedMoveCopy, listFailedMoveCopies } from "../volume/failed-move-copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
@@ -54,7 +53,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const { name, allowEmpty } = command;
   const node = requireRow(draft, "node", command.nodeId);
   const hostname = getHostname(node);
-  const known = requireCopies(draft, name, now);
+  const known = requireCopies(draft, name);
   const isUnknown = ({ id, nodeId }: Volume): boolean => nodeId !== node.id && !known.some((copy) => copy.id === id);
   const copies = [...known, ...listUpcomingCopies(draft, name, now).filter(isUnknown)];
   const nodeCopy = copies.find(({ nodeId }) => nodeId === node.id);
@@ -192,7 +191,7 @@ export function forgetVolume(
   { now }: Context,
 ): CommandResult {
   const { name, nodeId } = command;
-  const copy = requireCopies(draft, name, now).find((copy) => copy.nodeId === nodeId);
+  const copy = requireCopies(draft, name).find((copy) => copy.nodeId === nodeId);
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
   const warnings = abandonCopy(draft, copy, { decidedAt: getDecisionTime([copy], now) }, now);
   const standby = describeStandbyOf(draft, name, ({ from }) => from === nodeId && attractsTasks(copy), {
@@ -201,8 +200,8 @@ export function forgetVolume(
   return { id: copy.id, warnings: warnings.concat(standby ?? []) };
 }
 
-function requireCopies(draft: Draft, name: string, now: Instant): readonly Volume[] {
-  const copies = listCopies(draft, now).filter((copy) => copy.name === name);
+function requireCopies(draft: Draft, name: string): readonly Volume[] {
+  const copies = [...draft.volumesNamed(name)];
   if (copies.length === 0) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
   return copies;
 }
@@ -239,15 +238,11 @@ function abandonCopy(
  * Rejects the removal of a node without --force if services need the volume data on that node. A warning would not be
  * enough, because the docker CLI does not print warnings for `node rm`.
  */
-export function rejectRemovalWithData(
-  draft: Draft,
-  { id, force }: Command & { kind: "removeNode" },
-  { now }: Context,
-): void {
+export function rejectRemovalWithData(draft: Draft, { id, force }: Command & { kind: "removeNode" }): void {
   const node = draft.node(id);
   if (force || node?.status.state !== "down" || node.spec.Role === "manager") return;
   const findUsers = createUserLookup(draft);
-  const neededCopies = listCopies(draft, now).filter(
+  const neededCopies = [...draft.volumes()].filter(
     (copy) =>
       copy.nodeId === id && mayHoldLocalData(copy) && !isDeletedCopy(copy) && findUsers(copy).some(followsVolumes),
   );

@@ -1,12 +1,13 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
-import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { isReplica } from "../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../model/service/service.ts";
-import { isAssigned, isLive, isTerminal, type Task } from "../../model/task/task.ts";
-import { expandVolumeName, findMountingTasks, getNextTask, getTemplateNode } from "../volume/copies.ts";
+import { compareByAge, isAssigned, isLive, isTerminal, type Task } from "../../model/task/task.ts";
+import { listTaskSources } from "../../model/volume/data-mount.ts";
+import { expandVolumeName, findMountingTasks, getSlotTask, getTemplateNode } from "../volume/copies.ts";
 import { type VolumeLocation, VolumeLocator } from "../volume/locator.ts";
+import { listDataMounts } from "../volume/replicas.ts";
 
 /**
  * One replica of a service, identified by its slot. While an update waits for its release command or canary, the
@@ -25,14 +26,14 @@ export interface ReplicaVolume {
   readonly path: string;
 }
 
-/** Returns the local volumes that the replica mounts on that node. */
+/** Returns the replica's data mounts of all kinds on that node. */
 export function listVolumes(view: View, { service, slot }: Replica, nodeId: NodeId): readonly ReplicaVolume[] {
-  const { TaskTemplate } = service.spec;
+  const task = getSlotTask(view, service, slot);
   const node = getTemplateNode(nodeId, view.node(nodeId));
-  return getNodeVolumeSources(TaskTemplate).flatMap((source) => {
-    const name = expandVolumeName(source, getNextTask(service, slot), node);
-    const path = TaskTemplate.ContainerSpec.Mounts?.find(({ Source }) => Source === source)?.Target ?? "";
-    return name === undefined ? [] : [{ source, name, path }];
+  const mounts = listDataMounts(view, service, slot, nodeId);
+  return listTaskSources(task).flatMap((source) => {
+    const mount = mounts.find(({ name }) => name === expandVolumeName(source, task, node));
+    return mount === undefined ? [] : [{ source, name: mount.name, path: mount.target }];
   });
 }
 
@@ -42,12 +43,9 @@ export function listTasks(view: View, { service, slot }: Replica): readonly Task
 
 /** Returns the node on which the replica runs or last ran. */
 export function findLastNode(view: View, replica: Replica): NodeId | undefined {
-  const tasks = listTasks(view, replica).toSorted((left, right) => right.meta.createdAt - left.meta.createdAt);
-  const liveTask = tasks.find(isLive);
-  const volumeNodeId = (liveTask ?? tasks[0])?.movedTo ?? liveTask?.nodeId ?? liveTask?.homeId;
-  const ran = tasks.find(({ status }) => status.runningAt !== undefined);
-  // `homes` is saved only when tasks are deleted, so it can be older than the remaining tasks.
-  return volumeNodeId ?? ran?.movedTo ?? ran?.nodeId ?? replica.service.homes?.[replica.slot];
+  const row = view.replica(replica.service.id, replica.slot);
+  const newest = listTasks(view, replica).filter(isLive).sort(compareByAge).at(-1);
+  return (newest === undefined || row?.earlierTaskIds.includes(newest.id) ? undefined : newest.nodeId) ?? row?.nodeId;
 }
 
 /** Returns the location of the replica's data. */

@@ -1,7 +1,9 @@
 import type { NodeId, ServiceId } from "../../base/id.ts";
+import { createReplica } from "../../model/cluster/replica.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { getServingService } from "../../model/release/hold.ts";
+import { isAssigned, isLive } from "../../model/task/task.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
@@ -17,7 +19,7 @@ export function listReplicasOnCopy(view: View, copy: Volume): readonly Replica[]
   );
   return rows.flatMap((row) => {
     const tasks = [...view.tasksOfService(row.id)].filter(({ desiredState }) => desiredState !== "remove");
-    const slots = new Set([...Object.keys(row.homes ?? {}).map(Number), ...tasks.map(({ slot }) => slot)]);
+    const slots = new Set([...view.replicasOf(row.id), ...tasks].map(({ slot }) => slot));
     return [...slots]
       .map((slot) => ({ service: getServingService(row), slot }))
       .filter((replica) => nodeIds.includes(findLastNode(view, replica)));
@@ -31,7 +33,7 @@ export function listSeparateReplicas(view: View, name: string): readonly (Replic
     const service = getServingService(row);
     const slots =
       service.spec.Mode.Replicated?.Replicas === 0
-        ? (row.stoppedSlots ?? Object.keys(row.homes ?? {}).map(Number))
+        ? (row.stoppedSlots ?? [...view.replicasOf(row.id)].map(({ slot }) => slot))
         : listSlots(view, service);
     const replicas = slots.flatMap((slot) => {
       const lastNodeId = findLastNode(view, { service, slot });
@@ -56,14 +58,8 @@ export function redirectSharingReplicas(draft: Draft, replaced: Volume, to: Node
 
 /** Records the new node of the replicas that used a copy, after a user has selected the copy on `to` instead. */
 export function redirectSwitchedReplicas(draft: Draft, abandoned: Volume, to: NodeId): void {
-  for (const { service, slot } of listReplicasOnCopy(draft, abandoned)) {
-    const row = requireRow(draft, "service", service.id);
-    if (hasDataOn(draft, { service, slot }, abandoned.nodeId)) continue;
-    for (const task of draft.tasksOfService(service.id))
-      if (task.slot === slot && (task.movedTo ?? task.status.runningAt) !== undefined)
-        draft.put("task", { ...task, movedTo: to });
-    draft.put("service", { ...row, homes: { ...row.homes, [slot]: to } });
-  }
+  for (const { service, slot } of listReplicasOnCopy(draft, abandoned))
+    if (!hasDataOn(draft, { service, slot }, abandoned.nodeId)) setVolumeNode(draft, service.id, slot, to);
 }
 
 function hasDataOn(view: View, replica: Replica, nodeId: NodeId): boolean {
@@ -74,8 +70,11 @@ function hasDataOn(view: View, replica: Replica, nodeId: NodeId): boolean {
 
 /** Records that the slot's data is now on this node. */
 export function setVolumeNode(draft: Draft, serviceId: ServiceId, slot: number, to: NodeId): void {
-  for (const task of draft.tasksOfService(serviceId))
-    if (task.slot === slot) draft.put("task", { ...task, movedTo: to });
-  const service = requireRow(draft, "service", serviceId);
-  draft.put("service", { ...service, homes: { ...service.homes, [slot]: to } });
+  const { updatedAt } = requireRow(draft, "service", serviceId).meta;
+  const row = draft.replica(serviceId, slot) ?? createReplica({ serviceId, slot, nodeId: to }, updatedAt);
+  // A task that has no node yet will start on the new copy.
+  const earlierTasks = draft
+    .tasksOfService(serviceId)
+    .filter((task) => task.slot === slot && (isAssigned(task) || !isLive(task)));
+  draft.put("replica", { ...row, nodeId: to, earlierTaskIds: earlierTasks.map(({ id }) => id) });
 }

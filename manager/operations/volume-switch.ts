@@ -9,7 +9,6 @@ import { getDecisionTime } from "../../model/volume/mark.ts";
 import type { ActiveMove } from "../../model/volume/move.ts";
 import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
-import { listCopies } from "../volume/compat/unreported-copies.ts";
 import { findMountingTasks } from "../volume/copies.ts";
 import { applyCopyEvent } from "../volume/transitions.ts";
 import { redirectSharingReplicas, setVolumeNode } from "./shared-copies.ts";
@@ -40,7 +39,7 @@ export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, 
     findMountingTasks(draft, copy).some(
       (task) => isDesiredAlive(task) && (task.serviceId !== serviceId || task.slot !== slot),
     );
-  const copies = listCopies(draft, now).filter(({ name }) => names.includes(name));
+  const copies = [...draft.volumes()].filter(({ name }) => names.includes(name));
   const decidedAt = getDecisionTime(copies, now);
   const replacedCopies = copies
     .filter(({ nodeId, content }) => nodeId !== to && content !== "remote")

@@ -21,6 +21,7 @@ import type { Draft } from "../store/draft.ts";
 import { resolveSpec } from "../store/references.ts";
 import { findBlockingConflict } from "../store/routes.ts";
 import { resolveServiceRollback } from "../store/service-rollback.ts";
+import { getSlotTask } from "../volume/copies.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { TasksBySlot } from "./index/tasks-by-slot.ts";
 import { withAttachments } from "./place/allocate.ts";
@@ -134,6 +135,7 @@ function start(draft: Draft, service: ConfiguredService, action: StartAction, cy
   const { now, mint, volumeLocator, clusterIndex } = cycle;
   const homeId = action.nodeId === undefined && action.canary === undefined ? volumeLocator.of(action.slot) : undefined;
   const { slot, nodeId = homeId, startAfter, origin, replaces, restart } = action;
+  const { anonymousVolumes } = (action.release ?? action.canary) === undefined ? getSlotTask(draft, service, slot) : {};
   const stoppingTaskId = findStoppingPredecessor(draft, service, action, cycle);
   const startAfterTask = action.startAfterTask ?? stoppingTaskId;
   const task: Task = {
@@ -147,6 +149,7 @@ function start(draft: Draft, service: ConfiguredService, action: StartAction, cy
     origin,
     ...(nodeId === undefined ? {} : { nodeId }),
     ...(homeId === undefined ? {} : { homeId }),
+    ...(anonymousVolumes && { anonymousVolumes }),
     spec: cycle.spec,
     specVersion: service.specVersion,
     ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
@@ -182,7 +185,7 @@ function findStoppingPredecessor(
 ): TaskId | undefined {
   // A task with the desired state `ready` needs no check here, because `promote` performs the check before starting the
   // task.
-  if (desired === "ready" || isFenced(service) || !waitsForAllTasks(service)) return undefined;
+  if (desired === "ready" || isFenced(service) || !waitsForAllTasks(draft, service)) return undefined;
   // A canary task always runs alongside other tasks of its slot.
   if (canary !== undefined) return undefined;
   const { kind } = getMode(service.spec.Mode);

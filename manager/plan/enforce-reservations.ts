@@ -1,13 +1,13 @@
 import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { compareByAge, isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
 import { countGenericResources } from "../../scheduler/generic-resources.ts";
 import { type Demand, getDemand, getExcessDemand, type ResourceAmounts } from "../../scheduler/load.ts";
 import type { Draft } from "../store/draft.ts";
+import { overlapsOnMove } from "../volume/single-writer.ts";
 import { withDesiredState } from "./apply-actions.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 
@@ -64,11 +64,10 @@ function tryReserve(task: Task, capacity: NodeCapacity, keptDemands: Map<TaskId,
 
 function markOvercommittedOrStop(draft: Draft, task: Task, now: Instant): Task {
   const service = draft.service(task.serviceId);
-  const spec = service && getServingService(service).spec;
   const canKeepRunning =
-    spec !== undefined &&
+    service !== undefined &&
     isRunning(task) &&
-    (startsReplacementFirst(spec) || getServiceSettings(spec).minAvailable > 0);
+    (overlapsOnMove(draft, getServingService(service)) || getServiceSettings(service.spec).minAvailable > 0);
   return canKeepRunning ? { ...task, crowded: true } : withDesiredState(task, "shutdown", now);
 }
 

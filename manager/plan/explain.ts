@@ -1,7 +1,6 @@
 import { getErrorMessage } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { NodePlacementResult } from "../../model/node/fit.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
@@ -14,6 +13,7 @@ import { Host } from "../../scheduler/host.ts";
 import { findTolerance } from "../../scheduler/last-resort.ts";
 import { buildRequirements } from "../../scheduler/place.ts";
 import { staysDuringDrain } from "../volume/move-checks.ts";
+import { overlapsOnMove } from "../volume/single-writer.ts";
 import { findSchemaViolation } from "./fault/node-schema.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
 import type { CapacityHold } from "./index/held-capacity.ts";
@@ -145,7 +145,7 @@ function createNodeEvaluator(
 
 /** Explains why the service's tasks are still running on a drained node. */
 function explainPendingDrain(view: View, service: Service, node: Node, running: readonly Task[]): readonly string[] {
-  const { spec, move } = getServingService(service);
+  const { move } = service;
   const isGradualDrain = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
   if (!isGradualDrain || running.length === 0) return [];
   const subject = running.length === 1 ? "the task keeps running" : `${running.length} tasks keep running`;
@@ -154,7 +154,7 @@ function explainPendingDrain(view: View, service: Service, node: Node, running: 
       move?.state === "failed" && move.from === node.id ? ` (the last attempt failed: ${move.error})` : "";
     return [`${subject} until the volumes have been moved${failure}`];
   }
-  if (startsReplacementFirst(spec)) return [`${subject} until replacement tasks are running`];
+  if (overlapsOnMove(view, getServingService(service))) return [`${subject} until replacement tasks are running`];
   const shortage = describeShortage(view, service, 1);
   return shortage === undefined ? [] : [`${subject}, because ${shortage}`];
 }

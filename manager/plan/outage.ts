@@ -5,7 +5,7 @@ import { asId, type Id, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
@@ -15,6 +15,7 @@ import { isAssigned, isAvailable, isLive, type Task } from "../../model/task/tas
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { createDraft, type Draft } from "../store/draft.ts";
 import type { IndexedView } from "../store/reads.ts";
+import { pinsReplicas } from "../volume/replicas.ts";
 import { chooseMoveTarget } from "./drain-moves.ts";
 import { findFaultyRows } from "./fault/faulty-rows.ts";
 import { plan } from "./plan.ts";
@@ -61,7 +62,7 @@ export function simulateOutage(
       return { ...outage, reasons: ["global tasks are not rescheduled"] };
     const reasons = new Set<string>();
     // The simulated drain is immediate, but a real drain would leave a replica with data running.
-    const isGuarded = cause === "drain" && keepsVolumes(spec) && !movesVolumesOnDrain(spec);
+    const isGuarded = cause === "drain" && pinsReplicas(view, service) && !movesVolumesOnDrain(spec);
     const shortage = isGuarded ? describeShortage(view, service, tasks.filter(isAvailable).length) : undefined;
     if (shortage !== undefined && tasks.some(isAvailable))
       return { ...outage, reasons: [`the drain would wait, because ${shortage}`] };

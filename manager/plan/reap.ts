@@ -17,10 +17,10 @@ import {
 import type { Draft } from "../store/draft.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { getSlotKey } from "./index/slot.ts";
-import { getVolumeNodesToSave } from "./place/volume-affinity.ts";
 import { isOrphanedAfterTimeout } from "./reconcile/down-node.ts";
 import { isUpdateTask } from "./reconcile/update-tasks.ts";
 import { releaseStandaloneContainers } from "./standalone-containers.ts";
+import { dropReplicas, releaseReplicas } from "./track-replicas.ts";
 
 /**
  * Deletes the records that a service no longer needs. These are terminated tasks that are marked for removal, and tasks
@@ -38,11 +38,12 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
     ...histories.flatMap((history) => findExcessHistory(draft, service, history)),
   ];
   const deletedTasks = tasksToDelete.slice(0, limits.taskDeletionsPerCycleMax);
-  const volumeNodes = getVolumeNodesToSave(deletedTasks, { view: draft, service, tasks });
-  if (volumeNodes !== undefined && !cycle.budget.spendService(service)) return false;
   for (const task of deletedTasks) draft.drop("task", task.id);
-  if (volumeNodes !== undefined) draft.put("service", { ...service, homes: volumeNodes });
-  if (service.removedAt !== undefined && !draft.has("task", "service", service.id)) draft.drop("service", service.id);
+  if (removableTasks.length > 0) releaseReplicas(draft, service, cycle.now);
+  if (service.removedAt !== undefined && !draft.has("task", "service", service.id)) {
+    draft.drop("service", service.id);
+    dropReplicas(draft, service);
+  }
   return deletedTasks.length === tasksToDelete.length;
 }
 

@@ -1,13 +1,12 @@
 import type { Instant } from "../../base/clock.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
-import { isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
-import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
-import { getHostname } from "../../model/node/description.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import type { Node } from "../../model/node/node.ts";
-import { isReplica, listActiveSpecs } from "../../model/release/hold.ts";
+import { listActiveSpecs } from "../../model/release/hold.ts";
 import { listReleasedServices } from "../../model/service/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../model/task/task.ts";
 import {
   attractsTasks,
@@ -18,9 +17,9 @@ import {
   mayBeMounted,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
+import { hasDataMounts, listSpecMounts } from "../../model/volume/data-mount.ts";
 import { hasExpectedIds } from "../../model/volume/volume-ids.ts";
 import type { Draft } from "../store/draft.ts";
-import { inferUnreportedCopies } from "../volume/compat/unreported-copies.ts";
 import {
   createUserLookup,
   findMountingTasks,
@@ -31,10 +30,12 @@ import {
   inferCopies,
   isDataNeeded,
   isDetached,
+  mayBeUnreported,
 } from "../volume/copies.ts";
 import { findMoveSource } from "../volume/move-checks.ts";
 import { applyCopyEvent } from "../volume/transitions.ts";
 import type { PlanErrors } from "./fault/plan-errors.ts";
+import { forgetReleasedVolume, recordReplica, releaseReplicas } from "./track-replicas.ts";
 
 /**
  * Updates the stored volumes to reflect this cycle's changes to tasks, services and nodes. Runs before any service is
@@ -57,13 +58,13 @@ function updateCopiesForChange(draft: Draft, change: Change, now: Instant): void
   if (change.table === "task" && change.row !== undefined) updateCopiesForTask(draft, change.row, now);
   else if (change.table === "service" && change.row !== undefined) updateCopiesForService(draft, change.row, now);
   else if (change.table === "volume" && change.row !== undefined) trackCopy(draft, change.row, now);
+  else if (change.table === "volume") forgetReleasedVolume(draft, change.id.slice(change.id.indexOf("/") + 1));
   else if (change.table === "volumeReport") updateCopiesForReport(draft, asId(change.id), now);
   else if (change.table === "node") updateCopiesForNode(draft, asId(change.id), now);
 }
 
 function updateCopiesForService(draft: Draft, service: Service, now: Instant): void {
   if (service.removedAt !== undefined) {
-    storeInferredCopies(draft, [service], now);
     // The record of a move or a failover is deleted with its service, possibly before it has released the sidecars.
     for (const { owner } of service.holds ?? [])
       if (owner === service.move?.id || owner === service.failover?.standbyId)
@@ -71,7 +72,8 @@ function updateCopiesForService(draft: Draft, service: Service, now: Instant): v
   }
   const before = draft.before("service", service.id);
   if (before === undefined || (before.spec === service.spec && before.removedAt === service.removedAt)) return;
-  const hadVolumes = listActiveSpecs(before).some(({ TaskTemplate }) => hasNodeVolumes(TaskTemplate));
+  releaseReplicas(draft, service, now);
+  const hadVolumes = listActiveSpecs(before).some(({ TaskTemplate }) => listSpecMounts(TaskTemplate).length > 0);
   if (!hadVolumes && service.removedAt === undefined) return;
   // Drop the records that exist only for the sake of a service, so that a new deployment starts fresh.
   for (const copy of draft.find("volume", "absent", "yes")) {
@@ -94,7 +96,7 @@ function hasRun({ status: { runningAt, exitCode } }: Task): boolean {
  * false if the task's volumes do not affect placement.
  */
 function recordPossibleWrites(draft: Draft, task: Task, node: Node, now: Instant): boolean {
-  const service = hasNodeVolumes(task.spec) ? draft.service(task.serviceId) : undefined;
+  const service = hasDataMounts(task) ? draft.service(task.serviceId) : undefined;
   if (service === undefined || !followsVolumes(service)) return false;
   for (const copy of inferCopies(draft, task, { node, now })) applyCopyEvent(draft, copy, { kind: "record" });
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
@@ -105,52 +107,32 @@ function recordPossibleWrites(draft: Draft, task: Task, node: Node, now: Instant
   return true;
 }
 
+/** A database can take minutes to become healthy, and an update must find its anonymous volumes by then. */
+function usesData(task: Task): boolean {
+  return hasRun(task) || (task.anonymousVolumes !== undefined && task.status.pid !== undefined);
+}
+
 /** Records the volumes of a task that has run, because its node might fail before it reports them. */
 function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
-  if (!hasRun(task) || !hasNodeVolumes(task.spec)) return;
+  if (!hasDataMounts(task)) return;
   const before = draft.before("task", task.id);
-  if (before !== undefined && hasRun(before)) return;
+  if (before !== undefined && usesData(before) && isSame(before.anonymousVolumes, task.anonymousVolumes)) return;
+  if (!usesData(task)) return;
+  recordReplica(draft, task, now);
   const node = task.nodeId === undefined ? undefined : draft.node(task.nodeId);
   if (node === undefined || !recordPossibleWrites(draft, task, node, now)) return;
   if (task.desiredState === "shutdown" || task.desiredState === "remove") return;
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
     if (copy === undefined || !mayBeMounted(copy)) continue;
-    if (isReplica(task)) redirectEarlierTasks(draft, task, copy);
     if (isChosenCopy(copy) || !attractsTasks(copy) || isDeletedCopy(copy))
       applyCopyEvent(draft, copy, { kind: "run", now });
-  }
-}
-
-/**
- * A task on a down node outlives the slot's later tasks. If its copy was abandoned, it must point to the new copy, or the
- * loss of the new copy would go unnoticed (see `isUsedByService`).
- */
-function redirectEarlierTasks(draft: Draft, { serviceId, slot }: Task, copy: Volume): void {
-  const abandoned = [...draft.volumesNamed(copy.name)].filter((other) => other.id !== copy.id && !attractsTasks(other));
-  for (const task of abandoned.flatMap(({ nodeId }) => draft.tasksOfNode(nodeId))) {
-    const isEarlier = task.serviceId === serviceId && task.slot === slot && !isLive(task);
-    if (isEarlier && task.movedTo !== copy.nodeId) draft.put("task", { ...task, movedTo: copy.nodeId });
-  }
-}
-
-/**
- * Infers volume copies from tasks and services that are about to be deleted, and stores the copies. If a node does not
- * report its volumes, those tasks and services are the only evidence that the copies exist.
- */
-function storeInferredCopies(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
-  const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
-  for (const service of services) {
-    for (const copy of inferUnreportedCopies(draft, service, { now, findNode }))
-      applyCopyEvent(draft, copy, { kind: "record" });
   }
 }
 
 function updateCopiesForNode(draft: Draft, id: NodeId, now: Instant): void {
   const [before, node] = [draft.before("node", id), draft.node(id)];
   if (before === undefined) return;
-  if (node === undefined && draft.volumeReport(id) === undefined)
-    storeInferredCopies(draft, draft.services(), now, before);
   const hasLeft = node === undefined || (node.status.state === "down" && before.status.state !== "down");
   // A task may have started and written data without any report reaching the leader.
   if (hasLeft && before.status.state !== "down")
@@ -164,12 +146,6 @@ function updateCopiesForReport(draft: Draft, id: NodeId, now: Instant): void {
   const node = draft.node(id);
   if (node === undefined) return;
   bindTasksToVolumeStore(draft, id);
-  // Infer the volumes of any down node that has the same hostname and never reported its volumes. That node may be this
-  // host under a previous node ID.
-  for (const previous of [...draft.nodes()]) {
-    if (previous.status.state !== "down" || getHostname(previous) !== getHostname(node)) continue;
-    if (draft.volumeReport(previous.id) === undefined) storeInferredCopies(draft, draft.services(), now, previous);
-  }
   for (const copy of draft.find("volume", "node", id)) mergeRejoinedCopies(draft, copy, now);
   dropNeverCreatedCopies(draft, id);
 }
@@ -184,7 +160,7 @@ function dropNeverCreatedCopies(draft: Draft, id: NodeId): void {
   for (const copy of [...draft.volumes()]) {
     const isOnHost = copy.storeId === report.storeId && copy.hostname === report.firstHostname;
     const hasLeft = copy.nodeId !== id && (draft.node(copy.nodeId)?.status.state ?? "down") === "down";
-    if (isOnHost && hasLeft && copy.content === "mounted" && !isAnonymousVolumeName(copy.name))
+    if (isOnHost && hasLeft && copy.content === "mounted" && !mayBeUnreported(copy))
       applyCopyEvent(draft, copy, { kind: "drop" });
   }
 }

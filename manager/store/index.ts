@@ -8,7 +8,6 @@ import { listPathKeys } from "../../model/http/path-keys.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { isEncrypted } from "../../model/network/encryption.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getRequestedService, getServingService, listActiveSpecs } from "../../model/release/hold.ts";
@@ -17,6 +16,7 @@ import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { holdsAddresses, isAssigned, isLive, type Task, taskStates } from "../../model/task/task.ts";
 import { isChosenEmpty, isDeletedCopy, mayBeMounted } from "../../model/volume/copy-state.ts";
+import { listSpecMounts, listTaskSources } from "../../model/volume/data-mount.ts";
 import { getMissingMark } from "../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
@@ -70,7 +70,7 @@ export const indexes = {
     routeReference: indexByRoutes((routes) =>
       listRouteReferences(routes).map(({ kind, name }) => referenceKey(kind, name)),
     ),
-    volume: indexBySpec(getNodeVolumeSources),
+    volume: indexBySpec((spec) => [...new Set(listSpecMounts(spec).map(({ name }) => name))]),
     volumeRole: (service: Service) =>
       tolerateInvalidSpec(
         () => (service.removedAt === undefined ? listVolumeRoleKeys(getServingService(service).spec) : undefined),
@@ -94,15 +94,13 @@ export const indexes = {
     slot: (task: Task) =>
       task.slot > 0 && taskStates[task.status?.state] <= taskStates.running ? slotKey(task) : undefined,
     /** Tasks that have mounts, by node. */
-    withMounts: ({ spec, nodeId }: Partial<Task>) => (spec?.ContainerSpec?.Mounts === undefined ? undefined : nodeId),
+    withMounts: ({ spec, anonymousVolumes, nodeId }: Partial<Task>) =>
+      (spec?.ContainerSpec?.Mounts ?? anonymousVolumes) === undefined ? undefined : nodeId,
     /** Assigned, live tasks, by the sources of their local volumes. */
     volume: (task: Task) =>
-      task.spec?.ContainerSpec?.Mounts === undefined
+      (task.spec?.ContainerSpec?.Mounts ?? task.anonymousVolumes) === undefined
         ? undefined
-        : tolerateInvalidSpec(
-            () => (isAssigned(task) && isLive(task) ? getNodeVolumeSources(task.spec) : undefined),
-            undefined,
-          ),
+        : tolerateInvalidSpec(() => (isAssigned(task) && isLive(task) ? listTaskSources(task) : undefined), undefined),
     network: ({ attachments }: Task) =>
       attachments.length === 0 ? undefined : attachments.map(({ networkId }) => networkId),
     address: (task: Task) =>

@@ -2,14 +2,15 @@ import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
+import { isGlobal } from "../../model/cluster/replica.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { getVolumeStoreId, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { getVolumeStoreId, isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
-import { getNodeVolumeSources, hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
+import { volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getRequestedService, getServingService, listActiveSpecs } from "../../model/release/hold.ts";
-import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
+import type { ConfiguredService, Service } from "../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";
@@ -22,20 +23,23 @@ import {
 } from "../../model/volume/copy-state.ts";
 import {
   type DataMount,
+  hasDataMounts,
+  isHostPath,
   isKeptTarget,
   keepsAnonymousVolumes,
   listTaskMounts,
+  listTaskSources,
   type MountingTask,
 } from "../../model/volume/data-mount.ts";
 import { getVolumeIds } from "../../model/volume/volume-ids.ts";
 
 /**
- * Whether the service's tasks are placed on the nodes that hold their volume data. False for a global service, which
- * uses the local volume on each node.
+ * Whether the service's tasks are placed on the nodes that hold their data, if they have any. False for a global service,
+ * which uses the local data on each node.
  */
 export function followsVolumes(service: Service): boolean {
   const { spec } = getServingService(service);
-  return keepsVolumes(spec) && !getMode(spec.Mode).kind.startsWith("global");
+  return spec.Labels[volumeAffinityLabel] !== "off" && !isGlobal(spec);
 }
 
 /**
@@ -66,18 +70,22 @@ export function expandMounts(task: TemplateTask & MountingTask, node: TemplateNo
   });
 }
 
-/** The names of the local volumes that the task mounts on that node. */
-export function getVolumeNames(task: TemplateTask & Pick<Task, "spec">, node: TemplateNode): readonly string[] {
-  return getNodeVolumeSources(task.spec).flatMap((source) => expandVolumeName(source, task, node) ?? []);
+/** The names of the task's data mounts on that node. */
+export function getVolumeNames(task: TemplateTask & MountingTask, node: TemplateNode): readonly string[] {
+  return [...new Set(expandMounts(task, node).map(({ name }) => name))];
+}
+
+/** Returns the names, or name templates, of everything that the task mounts and that a node may report as a volume. */
+function listMountedSources(task: MountingTask): readonly string[] {
+  const volumes = (task.spec.ContainerSpec.Mounts ?? []).filter(({ Type }) => Type === "volume");
+  return [...new Set([...volumes.map(({ Source = "" }) => Source), ...listTaskSources(task)])];
 }
 
 /** Whether the task mounts or has mounted this copy (the volume of that name on one particular node). */
 function mountsCopy(view: View, task: Task, copy: Volume): boolean {
   if (task.nodeId !== copy.nodeId) return false;
   const node = getTemplateNode(copy.nodeId, view.node(copy.nodeId), copy.hostname);
-  return (task.spec.ContainerSpec.Mounts ?? []).some(
-    ({ Type, Source = "" }) => Type === "volume" && expandVolumeName(Source, task, node) === copy.name,
-  );
+  return listMountedSources(task).some((source) => expandVolumeName(source, task, node) === copy.name);
 }
 
 /** Returns the assigned, non-terminated tasks that mount this copy of a volume. */
@@ -92,9 +100,14 @@ export function findMountingTasks(view: View, copy: Volume): readonly Task[] {
  */
 export function createUserLookup(view: View): (copy: Volume) => readonly Service[] {
   const mounts = [...view.services()].flatMap((service) => {
-    const Mounts = listActiveSpecs(service).flatMap(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Mounts ?? []);
-    const namedMounts = service.removedAt === undefined ? Mounts.filter(({ Type }) => Type === "volume") : [];
-    return [...new Set(namedMounts.map(({ Source = "" }) => Source))].map((source) => ({ source, service }));
+    if (service.removedAt !== undefined) return [];
+    const anonymousVolumes = [...view.replicasOf(service.id)]
+      .flatMap((replica) => replica.mounts)
+      .filter(({ kind }) => kind === "anonymous");
+    const sources = listActiveSpecs(service).flatMap(({ TaskTemplate, Labels }) =>
+      listMountedSources({ spec: TaskTemplate, serviceLabels: Labels, anonymousVolumes }),
+    );
+    return [...new Set(sources)].map((source) => ({ source, service }));
   });
   const mountsBySource = Map.groupBy(mounts, ({ source }) => source);
   return (copy) => {
@@ -142,7 +155,7 @@ export function isReportAwaited(view: View, node: Node): boolean {
  */
 export function inferCopies(
   view: View,
-  task: TemplateTask & Pick<Task, "spec">,
+  task: TemplateTask & MountingTask,
   { node, now }: { readonly node: Node; readonly now: Instant },
 ): readonly Volume[] {
   const storeId = view.volumeReport(node.id)?.storeId;
@@ -177,13 +190,14 @@ export function getNextTask({ id, spec }: ConfiguredService, slot: number): Temp
   };
 }
 
-/** Like `getNextTask`, with the anonymous volumes that the slot owns. A slot that returns gets its volumes back. */
+/** Like `getNextTask`, with the anonymous volumes that the slot owns. A slot that returns gets them back. */
 export function getSlotTask(view: View, service: ConfiguredService, slot: number): TemplateTask & MountingTask {
   const { id, spec } = service;
   const replica = keepsAnonymousVolumes(spec) ? view.replica(id, slot) : undefined;
-  const anonymousVolumes = (replica?.mounts ?? []).filter(
-    ({ kind, target }) => kind === "anonymous" && isKeptTarget(target, spec.TaskTemplate, spec.Labels),
-  );
+  const anonymousVolumes = [...(replica?.mounts ?? []), ...(replica?.released ?? [])]
+    .filter(({ kind, target }) => kind === "anonymous" && isKeptTarget(target, spec.TaskTemplate, spec.Labels))
+    .filter(({ target }, index, all) => all.findIndex((other) => other.target === target) === index)
+    .map(({ kind, name, target }) => ({ kind, name, target }));
   return { ...getNextTask(service, slot), ...(anonymousVolumes.length > 0 && { anonymousVolumes }) };
 }
 
@@ -198,18 +212,10 @@ export function isUsedByService(view: View, copy: Volume): boolean {
     if (service.removedAt !== undefined) return false;
     const configs = [getServingService(service), getRequestedService(service)].filter(followsVolumes);
     if (configs.length === 0) return false;
-    const places = [
-      ...Object.entries(service.homes ?? {}).map(([slot, nodeId]) => ({ slot: Number(slot), nodeId })),
-      ...[...view.tasksOfService(service.id)].map(({ slot, movedTo, nodeId, status }) => ({
-        slot,
-        nodeId: movedTo ?? (status.runningAt === undefined ? undefined : nodeId),
-      })),
-    ];
-    return places.some(
+    return [...view.replicasOf(service.id)].some(
       ({ slot, nodeId }) =>
-        nodeId !== undefined &&
         nodeIds.includes(nodeId) &&
-        configs.some((config) => getVolumeNames(getNextTask(config, slot), node).includes(copy.name)),
+        configs.some((config) => getVolumeNames(getSlotTask(view, config, slot), node).includes(copy.name)),
     );
   });
 }
@@ -235,7 +241,7 @@ export function getVolumeStoreBinding(
   task: Task,
   nodeId: NodeId,
 ): Pick<Task, "volumeStoreId" | "expectedVolumes"> {
-  const service = hasNodeVolumes(task.spec) ? view.service(task.serviceId) : undefined;
+  const service = hasDataMounts(task) ? view.service(task.serviceId) : undefined;
   const report = service !== undefined && followsVolumes(service) ? view.volumeReport(nodeId) : undefined;
   if (report === undefined) return {};
   const expectedVolumes = getVolumeNames(task, getTemplateNode(nodeId, view.node(nodeId))).map((name) => {
@@ -243,27 +249,16 @@ export function getVolumeStoreBinding(
     const hasData = copy?.content === "data" && attractsTasks(copy);
     const decidedAt = copy?.decidedAt ?? 0;
     const marked = hasData && copy.mark?.at === decidedAt && { markedAt: decidedAt };
-    return { name, hasData, decidedAt, ...(hasData && getVolumeIds(copy)), ...marked };
+    const isRemote = isHostPath(name) && [...view.volumesNamed(name)].some(({ content }) => content === "remote");
+    return { name, hasData, decidedAt, ...(hasData && getVolumeIds(copy)), ...marked, ...(isRemote && { isRemote }) };
   });
   return { volumeStoreId: report.storeId, expectedVolumes };
 }
 
-export function findLatestVolumeNode(tasks: readonly Task[]): NodeId | undefined {
-  const newest = tasks
-    .filter((task) => getVolumeNode(task) !== undefined)
-    .reduce<Task | undefined>((last, task) => (last === undefined || isNewer(task, last) ? task : last), undefined);
-  return newest === undefined ? undefined : getVolumeNode(newest);
-}
-
 /**
- * Returns the node that has the task's volume data. This is the node on which the task ran. If the task never ran, it
- * is the node to which the task was pinned. If the data has been moved since then, it is the destination of the move.
+ * Whether a complete report may lack this copy although it exists. A node lists a host path or a volume that the engine
+ * has named only after a leader with replica rows has assigned a task that mounts it.
  */
-export function getVolumeNode(task: Task): NodeId | undefined {
-  if (task.role.kind === "canary") return undefined; // A canary task is placed without regard to the replica's data.
-  return task.movedTo ?? (task.status.runningAt === undefined ? task.homeId : task.nodeId);
-}
-
-function isNewer(left: Task, right: Task): boolean {
-  return left.meta.createdAt === right.meta.createdAt ? left.id > right.id : left.meta.createdAt > right.meta.createdAt;
+export function mayBeUnreported({ name, content }: Volume): boolean {
+  return (isHostPath(name) || isAnonymousVolumeName(name)) && content === "mounted";
 }

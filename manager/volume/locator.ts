@@ -2,11 +2,10 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getVolumeStoreId, isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
-import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService, listActiveSpecs } from "../../model/release/hold.ts";
-import { getMode, type Service } from "../../model/service/service.ts";
+import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
 import {
@@ -18,6 +17,8 @@ import {
   isOutdatedCopy,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
+import { type DataMount, listSpecMounts, listTaskMounts } from "../../model/volume/data-mount.ts";
+import { isDatabaseDirectory } from "../../model/volume/database.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
   expandVolumeName,
@@ -25,9 +26,9 @@ import {
   followsVolumes,
   getAvailability,
   getNextTask,
+  getSlotTask,
   getTemplateNode,
   getVolumeNames,
-  getVolumeNode,
   isDetached,
   isReportAwaited,
 } from "./copies.ts";
@@ -39,6 +40,7 @@ import {
   formatSplitVolumesHint,
 } from "./hints.ts";
 import { explainRestoredReplica, formatLostDataHint } from "./recovery.ts";
+import { holdsReplica } from "./replicas.ts";
 import { listVolumeGroupNodes } from "./volume-groups.ts";
 
 /** The location at which a slot's next task must run because of its volumes. */
@@ -55,6 +57,7 @@ export type VolumeLocation =
 /** One volume that a replica slot mounts, with its copies on all nodes. Copies that are out of use are excluded. */
 interface MountedVolume {
   readonly source: string;
+  readonly mount: DataMount;
   /**
    * True if no other slot of the service mounts the volume. If an exclusive volume has a second copy, the two copies
    * conflict, because the second copy cannot belong to another replica.
@@ -73,7 +76,7 @@ const anyNodeLocation: VolumeLocation = { kind: "anywhere", listPreferred: () =>
  */
 export class VolumeLocator {
   readonly #view: View;
-  readonly #service: Service;
+  readonly #service: ConfiguredService;
   readonly #spec: TaskSpec;
   readonly #slotCount: number;
   readonly #mountedVolumes = new Map<string, MountedVolume>();
@@ -86,16 +89,19 @@ export class VolumeLocator {
 
   constructor(view: View, service: Service, spec: TaskSpec) {
     this.#view = view;
-    this.#service = service;
+    const serving = getServingService(service);
+    this.#service = { ...serving, spec: { ...serving.spec, TaskTemplate: spec } };
     this.#spec = spec;
     const mode = getMode(service.spec.Mode);
     this.#slotCount =
       mode.kind === "replicated" ? mode.replicas : mode.kind === "replicated-job" ? mode.completions : 0;
   }
 
-  /** Returns where the slot's next task must run. `lastNodeId` is the node on which the slot last ran. */
-  locate(slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
-    const volumes = getNodeVolumeSources(this.#spec).map((source) => this.#getMountedVolume(source, slot));
+  /** Returns where the slot's next task must run. */
+  locate(slot: number, lastNodeId = this.#view.replica(this.#service.id, slot)?.nodeId): VolumeLocation {
+    const volumes = this.#listMounts(slot)
+      .filter((mount) => this.#affectsPlacement(mount, slot, lastNodeId))
+      .map((mount) => this.#getMountedVolume(mount, slot, lastNodeId));
     if (volumes.length === 0) return anyNodeLocation;
     // After a state restore, any node may report that it has replaced the copy on the slot's last node.
     const restoreWait = this.#awaitReports((node) => this.#view.volumeReport(node.id)?.isFromBackup === true);
@@ -112,8 +118,24 @@ export class VolumeLocator {
 
   /** Returns the copies that the slot ignores because they belong to another service in the stack. */
   foreignCopies(slot: number): readonly Volume[] {
-    const copies = getNodeVolumeSources(this.#spec).flatMap((source) => this.#getCopies(source, slot));
+    const copies = this.#listMounts(slot).flatMap(({ name }) => this.#getCopies(name, slot));
     return copies.filter((copy) => mayHoldLocalData(copy) && this.#belongsToOtherService(copy));
+  }
+
+  #listMounts(slot: number): readonly DataMount[] {
+    const mounts = listTaskMounts(getSlotTask(this.#view, this.#service, slot));
+    return mounts.filter(({ name }, index) => mounts.findIndex((other) => other.name === name) === index);
+  }
+
+  /** False for a host path on a network file system, and for an anonymous volume without files. */
+  #affectsPlacement(mount: DataMount, slot: number, lastNodeId: NodeId | undefined): boolean {
+    if (mount.kind === "volume") return true;
+    const copies = this.#getCopies(mount.name, slot).filter(attractsTasks);
+    const own = copies.filter(({ nodeId }) => nodeId === lastNodeId);
+    if (copies.length === 0) return mount.kind === "host-path";
+    return (own.length > 0 ? own : copies).some(({ name, nodeId }) =>
+      holdsReplica(this.#view, this.#service, { ...mount, name }, nodeId),
+    );
   }
 
   /** Returns undefined if the data is not on the node where the slot last ran. */
@@ -140,8 +162,7 @@ export class VolumeLocator {
   #mayHoldUnreportedVolume(nodeId: NodeId, slot: number): boolean {
     const node = this.#view.node(nodeId);
     if (node === undefined) return false;
-    const task = { ...getNextTask(getServingService(this.#service), slot), spec: this.#spec };
-    const names = getVolumeNames(task, getTemplateNode(nodeId, node));
+    const names = getVolumeNames(getNextTask(this.#service, slot), getTemplateNode(nodeId, node));
     if (names.some((name) => !attractsTasks(this.#view.volume(volumeId(nodeId, name))))) return false;
     const report = this.#view.volumeReport(nodeId);
     const isComplete = report !== undefined && report.isPartial !== true && getVolumeStoreId(node) !== undefined;
@@ -183,7 +204,10 @@ export class VolumeLocator {
       };
     }
     // Several copies of a remote volume do not conflict, because they all have the same data.
-    if (second === undefined || copies.every(({ content }) => content === "remote")) {
+    // Neither do the directories that every host has, such as those with configuration files.
+    const isOnEveryHost = ({ mount }: MountedVolume): boolean =>
+      mount.kind === "host-path" && !isDatabaseDirectory(this.#service.spec, { Target: mount.target });
+    if (second === undefined || copies.every(({ content }) => content === "remote") || volumes.every(isOnEveryHost)) {
       const usableCopies = candidates.find((onNode) => onNode.every((copy) => this.#isUsable(copy)));
       return this.#locateCopies(second === undefined ? first : (usableCopies ?? first), slot);
     }
@@ -221,7 +245,7 @@ export class VolumeLocator {
       service.id !== this.#service.id &&
       service.removedAt === undefined &&
       followsVolumes(service) &&
-      listActiveSpecs(service).some((spec) => getNodeVolumeSources(spec.TaskTemplate).some((each) => names.has(each)));
+      listActiveSpecs(service).some((spec) => listSpecMounts(spec.TaskTemplate).some(({ name }) => names.has(name)));
     const [nodeId] = [...new Set(sources.flatMap((source) => [...this.#view.tasksMounting(source)]))]
       .filter((task) => task.away === undefined && isOtherUser(this.#view.service(task.serviceId)))
       .flatMap((task) =>
@@ -260,15 +284,15 @@ export class VolumeLocator {
 
   #findUnclaimedCopies(copies: readonly Volume[], slot: number): Volume[] {
     const isOtherSlot = (number: number): boolean => number !== slot && number <= this.#slotCount;
-    const volumeNodes = Object.entries(this.#service.homes ?? {}).filter(([number]) => isOtherSlot(Number(number)));
-    const tasks = [...this.#view.tasksOfService(this.#service.id)].filter((task) => task.slot !== slot);
+    const replicas = [...this.#view.replicasOf(this.#service.id)].filter((replica) => isOtherSlot(replica.slot));
+    const tasks = [...this.#view.tasksOfService(this.#service.id)].filter((task) => task.slot !== slot && isLive(task));
     // A task that the scheduler has merely sent to the node of a deleted copy will be rejected there.
     const deletedOn = new Set(copies.filter(isDeletedCopy).map(({ nodeId }) => nodeId));
     const willBeRejected = (task: Task): boolean =>
-      task.nodeId !== undefined && deletedOn.has(task.nodeId) && getVolumeNode(task) === undefined;
+      task.nodeId !== undefined && deletedOn.has(task.nodeId) && (task.homeId ?? task.status.runningAt) === undefined;
     const claimedNodeIds = new Set([
-      ...volumeNodes.map(([, nodeId]) => nodeId),
-      ...tasks.flatMap((task) => (willBeRejected(task) ? [] : getClaimedNodeIds(task, isOtherSlot))),
+      ...replicas.map(({ nodeId }) => nodeId),
+      ...tasks.flatMap((task) => (willBeRejected(task) ? [] : (task.nodeId ?? task.homeId ?? []))),
     ]);
     const freeCopies = copies.filter(
       ({ nodeId, formerNodeIds = [] }) =>
@@ -330,22 +354,27 @@ export class VolumeLocator {
     return undefined;
   }
 
-  #getMountedVolume(source: string, slot: number): MountedVolume {
+  #getMountedVolume(mount: DataMount, slot: number, lastNodeId: NodeId | undefined): MountedVolume {
+    const source = mount.name;
     const getNameForSlot = (number: number) =>
-      expandVolumeName(
-        source,
-        getNextTask(getServingService(this.#service), number),
-        getTemplateNode(placeholderNodeId, undefined),
-      );
-    const isPerSlot = source.includes("{{") && getNameForSlot(slot) !== getNameForSlot(slot + 1);
-    const known = isPerSlot ? undefined : this.#mountedVolumes.get(source);
+      expandVolumeName(source, getNextTask(this.#service, number), getTemplateNode(placeholderNodeId, undefined));
+    const isPerSlot =
+      mount.kind === "anonymous" || (source.includes("{{") && getNameForSlot(slot) !== getNameForSlot(slot + 1));
+    const isCached = !isPerSlot && mount.kind === "volume";
+    const known = isCached ? this.#mountedVolumes.get(source) : undefined;
     if (known !== undefined) return known;
+    // Unrelated services often use the same path, each on its own node.
+    const isOtherPath = ({ content, nodeId }: Volume): boolean =>
+      content === "remote" || (nodeId !== lastNodeId && !this.#satisfiesNodeConstraints(nodeId));
     const copies = this.#getCopies(source, slot)
-      .filter((copy) => attractsTasks(copy) && !this.#belongsToOtherService(copy))
+      .filter(
+        (copy) =>
+          attractsTasks(copy) && !(mount.kind === "host-path" ? isOtherPath(copy) : this.#belongsToOtherService(copy)),
+      )
       .sort((left, right) => (left.id < right.id ? -1 : 1));
     const isExclusive = isPerSlot || this.#slotCount <= 1;
-    const mounted = { source, isExclusive, copies, withData: this.#selectCopiesWithData(copies, isExclusive) };
-    if (!isPerSlot) this.#mountedVolumes.set(source, mounted);
+    const mounted = { source, mount, isExclusive, copies, withData: this.#selectCopiesWithData(copies, isExclusive) };
+    if (isCached) this.#mountedVolumes.set(source, mounted);
     return mounted;
   }
 
@@ -365,7 +394,7 @@ export class VolumeLocator {
   }
 
   #getCopies(source: string, slot: number): Volume[] {
-    const task = getNextTask(getServingService(this.#service), slot);
+    const task = getNextTask(this.#service, slot);
     if (!/\{\{.*Node/s.test(source)) {
       const name = expandVolumeName(source, task, getTemplateNode(placeholderNodeId, undefined));
       return name === undefined ? [] : [...this.#view.volumesNamed(name)];
@@ -409,16 +438,6 @@ export class VolumeLocator {
 
 /** A dummy node ID for expanding templates that do not refer to the node. */
 const placeholderNodeId = "node" as NodeId;
-
-/**
- * Returns the node whose volume copy this task reserves for its slot, as a list with one element. The list is empty if
- * the task reserves no copy.
- */
-function getClaimedNodeIds(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
-  const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);
-  const nodeId = task.movedTo ?? task.nodeId ?? task.homeId;
-  return hasClaim && nodeId !== undefined ? [nodeId] : [];
-}
 
 function waitForReports(hostnames: readonly string[]): VolumeLocation {
   return { kind: "wait", reason: `waiting for a volume report from ${formatShortList(hostnames)}`, isBrief: true };

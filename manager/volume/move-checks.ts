@@ -27,16 +27,9 @@ import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { type CompleteStandby, isKeptForUser, listCompleteStandbys } from "../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
-import {
-  findLatestVolumeNode,
-  findMountingTasks,
-  getAvailability,
-  getNextTask,
-  getTemplateNode,
-  getVolumeNames,
-  isDetached,
-} from "./copies.ts";
+import { findMountingTasks, getAvailability, isDetached } from "./copies.ts";
 import { formatRemoveCopyHint, formatSlotFlag } from "./hints.ts";
+import { listDataMounts } from "./replicas.ts";
 import { findSharingProblem } from "./sharing-services.ts";
 import { isSidecar, listSidecarTasks } from "./sidecars.ts";
 import { getSlotTasks, getSlotVolumes, locateSlotData } from "./slot-data.ts";
@@ -115,10 +108,7 @@ function findVolumeChange(
 ): string | undefined {
   if (getSlotVolumes(view, service, slot, from).join() !== volumes.join()) return "the service's volumes have changed";
   // A held update can be promoted later, and its tasks would then need volumes that the move has left behind.
-  const pendingVolumes = getVolumeNames(
-    getNextTask(getRequestedService(service), slot),
-    getTemplateNode(from, view.node(from)),
-  );
+  const pendingVolumes = listDataMounts(view, getRequestedService(service), slot, from).map(({ name }) => name);
   return [...new Set(pendingVolumes)].sort().join() === volumes.join()
     ? undefined
     : "an unfinished update changes the service's volumes: complete the update or roll it back first";
@@ -130,8 +120,8 @@ function findVolumeChange(
  */
 function findSharingSlot(view: View, service: Service, plan: Omit<MovePlan, "to">): string | undefined {
   const tasks = [...view.tasksOfService(service.id)].filter(({ desiredState }) => desiredState !== "remove");
-  for (const [slot, members] of Map.groupBy(tasks, (task) => task.slot)) {
-    if (slot === plan.slot || findLatestVolumeNode(members) !== plan.from) continue;
+  for (const slot of new Set(tasks.map((task) => task.slot))) {
+    if (slot === plan.slot || view.replica(service.id, slot)?.nodeId !== plan.from) continue;
     const shared = getSlotVolumes(view, service, slot, plan.from).find((name) => plan.volumes.includes(name));
     if (shared !== undefined) return `slots ${plan.slot} and ${slot} share volume ${shared}, so neither can be moved`;
   }

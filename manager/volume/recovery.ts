@@ -23,15 +23,7 @@ import {
   listStandbyCopies,
   listUnownedStandbys,
 } from "../../model/volume/standby.ts";
-import {
-  findLatestVolumeNode,
-  followsVolumes,
-  getAvailability,
-  getNextTask,
-  getTemplateNode,
-  getVolumeNames,
-  isDetached,
-} from "./copies.ts";
+import { followsVolumes, getAvailability, getSlotTask, getTemplateNode, getVolumeNames, isDetached } from "./copies.ts";
 import {
   describeMovedCopy,
   explainBehindCopies,
@@ -89,7 +81,7 @@ export function explainRestoredReplica(
 ): string {
   const [{ hostname, nodeId }] = copies;
   const node = getTemplateNode(nodeId, view.node(nodeId), hostname);
-  const names = getVolumeNames(getNextTask(getServingService(service), slot), node);
+  const names = getVolumeNames(getSlotTask(view, getServingService(service), slot), node);
   const lost = { names, hostname, serviceName: service.spec.Name, labels: service.spec.Labels, slot };
   const spares = findReplicaCopies(view, lost).map((spare) => ({
     dataAt: spare.dataAt,
@@ -108,11 +100,10 @@ export function findRecoveryHint(view: View, copy: Volume, users: readonly Servi
   if (!isLost || !mayHoldLocalData(copy)) return undefined;
   const node = getTemplateNode(copy.nodeId, view.node(copy.nodeId), copy.hostname);
   const replicas = users.filter(followsVolumes).flatMap((service) => {
-    const tasks = Map.groupBy(view.tasksOfService(service.id), ({ slot }) => slot);
-    const slots = new Set([...tasks.keys(), ...Object.keys(service.homes ?? {}).map(Number)]);
+    const slots = new Set([...view.tasksOfService(service.id), ...view.replicasOf(service.id)].map(({ slot }) => slot));
     return [...slots].flatMap((slot): LostData[] => {
-      const names = getVolumeNames(getNextTask(getServingService(service), slot), node);
-      const lastNodeId = findLatestVolumeNode(tasks.get(slot) ?? []) ?? service.homes?.[slot] ?? copy.nodeId;
+      const names = getVolumeNames(getSlotTask(view, getServingService(service), slot), node);
+      const lastNodeId = view.replica(service.id, slot)?.nodeId ?? copy.nodeId;
       if (lastNodeId !== copy.nodeId || !names.includes(copy.name)) return [];
       const own = names.flatMap((name) => view.volume(volumeId(copy.nodeId, name)) ?? []);
       const intact = own.filter((each) => getAvailability(view, each) === "available");

@@ -1,22 +1,17 @@
-import type { Instant } from "../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
-import { newMeta } from "../../model/cluster/meta.ts";
-import { replicaId, type StoredReplica } from "../../model/cluster/replica.ts";
+import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
+import { keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { mountsData } from "../../model/service/mount-kind.ts";
+import { getRebalanceBlockedReason } from "../../model/service/rebalance.ts";
 import type { ConfiguredService, Service } from "../../model/service/service.ts";
 import { attractsTasks, isChosenCopy } from "../../model/volume/copy-state.ts";
-import { type DataMount, listTaskMounts } from "../../model/volume/data-mount.ts";
+import type { DataMount } from "../../model/volume/data-mount.ts";
 import { isDatabaseDirectory } from "../../model/volume/database.ts";
-import { expandMounts, getSlotTask, getTemplateNode } from "./copies.ts";
+import { expandMounts, followsVolumes, getSlotTask, getTemplateNode } from "./copies.ts";
 
-/* Reads and writes the `replica` table. */
-
-export interface ReplicaWriter extends View {
-  put(table: "replica", row: StoredReplica): void;
-}
+/* Answers which data a replica has, and whether that data holds the replica on its node. */
 
 /** Returns the replica's data mounts of all kinds on that node. Host paths on a network file system are left out. */
 export function listDataMounts(
@@ -48,28 +43,38 @@ export function holdsReplica(view: View, service: ConfiguredService, mount: Data
   return copy.content === "mounted" && isUp && isDatabaseDirectory(service.spec, { Target: mount.target });
 }
 
-/** Whether the service's replicas write to a mount of any kind, including a volume that only the image declares. */
-export function hasData(view: View, row: Service): boolean {
+/** Returns the mounts that hold the replica on that node. */
+export function listHoldingMounts(view: View, row: Service, slot: number, nodeId: NodeId): readonly DataMount[] {
+  if (!followsVolumes(row)) return [];
   const service = getServingService(row);
+  return listDataMounts(view, service, slot, nodeId).filter((mount) => holdsReplica(view, service, mount, nodeId));
+}
+
+/** Whether data of any kind holds a replica of the service on its node. */
+export function pinsReplicas(view: View, service: Service): boolean {
   return (
-    mountsData(service.spec.TaskTemplate) ||
-    [...view.replicasOf(service.id)].some(({ slot, nodeId }) =>
-      listTaskMounts(getSlotTask(view, service, slot)).some(
-        (mount) => mount.kind === "anonymous" && holdsReplica(view, service, mount, nodeId),
-      ),
+    keepsVolumes(getServingService(service).spec) ||
+    [...view.replicasOf(service.id)].some(
+      ({ slot, nodeId }) => listHoldingMounts(view, service, slot, nodeId).length > 0,
     )
   );
 }
 
-/** Records that the slot's data is on this node. */
-export function setReplicaNode(
-  draft: ReplicaWriter,
-  serviceId: ServiceId,
-  slot: number,
-  nodeId: NodeId,
-  now: Instant,
-): void {
-  const id = replicaId(serviceId, slot);
-  const row = draft.replica(serviceId, slot) ?? { id, meta: newMeta(now), serviceId, slot, mounts: [], released: [] };
-  draft.put("replica", { ...row, nodeId });
+export function hasAnonymousData(view: View, row: Service): boolean {
+  const service = getServingService(row);
+  return [...view.replicasOf(service.id)].some(({ mounts, nodeId }) =>
+    mounts.some((mount) => mount.kind === "anonymous" && holdsReplica(view, service, mount, nodeId)),
+  );
+}
+
+/** Whether the service's replicas write to a mount of any kind, including a volume that only the image declares. */
+export function hasData(view: View, service: Service): boolean {
+  return mountsData(getServingService(service).spec.TaskTemplate) || hasAnonymousData(view, service);
+}
+
+/** Returns the reason why the service cannot be rebalanced now, or undefined if it can. */
+export function findRebalanceBlocker(view: View, service: Service): string | undefined {
+  if (service.spec.Mode.Replicated !== undefined && pinsReplicas(view, service))
+    return "has local volume data on its nodes (skein.volume-affinity)";
+  return getRebalanceBlockedReason(service);
 }

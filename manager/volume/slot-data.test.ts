@@ -33,6 +33,6 @@ test("records the replica's node when a user undoes a move", () => {
   const undo = "stop db; work; use data m1";
   const { state } = run(`create db volume=data:/data; work; holds m1 data; ${addNode}; ${move}; ${undo}`).world;
   const service = state.serviceByName("db");
-  expect(service.homes).toEqual({ 1: "m1" });
+  expect(state.replica(service.id, 1)?.nodeId).toBe("m1");
   expect(findLastNode(state, { service, slot: 1 })).toBe("m1");
 });

@@ -1,13 +1,13 @@
 import type { NodeId } from "../../base/id.ts";
 import { dumpsPrimary } from "../../model/backup/primary-dump.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { getMode, isJob, type Service } from "../../model/service/service.ts";
 import { compareSlotsOf } from "../../model/service/slot-order.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
-import { findLatestVolumeNode, getNextTask, getTemplateNode, getVolumeNames } from "./copies.ts";
+import { followsVolumes } from "./copies.ts";
 import { type VolumeLocation, VolumeLocator } from "./locator.ts";
+import { listDataMounts } from "./replicas.ts";
 
 /* Finds a service's slots, and the node and volumes that hold each slot's data. */
 
@@ -39,7 +39,7 @@ function listSlotsWithData(view: View, service: Service): readonly number[] {
   if (scheduled.length > 0 && !dumpsPrimary(service.spec))
     return scheduled.filter((slot) => locateSlot(view, service, slot).kind !== "anywhere");
   const tasks = [...view.tasksOfService(service.id)].filter(isReplica);
-  const used = [...Object.keys(service.homes ?? {}).map(Number), ...tasks.map(({ slot }) => slot)];
+  const used = [...view.replicasOf(service.id), ...tasks].map(({ slot }) => slot);
   const slotsByData = new Map<string, number>();
   for (const slot of new Set(used.length === 0 ? [1] : used.sort((left, right) => left - right))) {
     const location = locateSlot(view, service, slot);
@@ -63,7 +63,7 @@ export function listVolumeSlots(view: View, service: Service): readonly number[]
 
 function locateSlot(view: View, service: Service, slot: number): VolumeLocation {
   const locator = new VolumeLocator(view, service, getServingService(service).spec.TaskTemplate);
-  return locator.locate(slot, findLatestVolumeNode(getSlotTasks(view, service, slot)) ?? service.homes?.[slot]);
+  return locator.locate(slot);
 }
 
 export function getSlotTasks(view: View, service: Service, slot: number): readonly Task[] {
@@ -85,19 +85,14 @@ export function locateSlotData(view: View, service: Service, slot: number): Node
  */
 export function listDataProblems(view: View, service: Service): readonly (string | undefined)[] {
   const { spec } = getServingService(service);
-  if (spec.Mode.Replicated === undefined || !keepsVolumes(spec) || !hasNodeVolumes(spec.TaskTemplate)) return [];
-  const tasks = Map.groupBy(view.tasksOfService(service.id), ({ slot }) => slot);
+  if (spec.Mode.Replicated === undefined || !followsVolumes(service)) return [];
   const locator = new VolumeLocator(view, service, spec.TaskTemplate);
   return listVolumeSlots(view, service).map((slot) => {
-    const location = locator.locate(slot, findLatestVolumeNode(tasks.get(slot) ?? []) ?? service.homes?.[slot]);
+    const location = locator.locate(slot);
     return location.kind === "wait" && location.isBrief !== true ? location.reason : undefined;
   });
 }
 
 export function getSlotVolumes(view: View, service: Service, slot: number, nodeId: NodeId): readonly string[] {
-  return [
-    ...new Set(
-      getVolumeNames(getNextTask(getServingService(service), slot), getTemplateNode(nodeId, view.node(nodeId))),
-    ),
-  ].sort();
+  return [...new Set(listDataMounts(view, getServingService(service), slot, nodeId).map(({ name }) => name))].sort();
 }

@@ -50,10 +50,7 @@ test.each([
 test.each([
   [`create web ${stack} ${app}`, "service web and service db can both write to volume data"],
   [`create web ${app}`, "service web and a service of another stack can both write"],
-  ["update db order=start-first", "two tasks of service db write to volume data during an update"],
-  ["update db rollback.order=start-first", "during a rollback"],
   ["update db volume=renamed:/data", "its data stays in volume data"],
-  ["scale db 2", "an added replica of service db starts with an empty volume data"],
 ])("warns once about '%s'", (line, warning) => {
   const scenario = start(app);
   const turn = vi.spyOn(scenario.world, "turn");

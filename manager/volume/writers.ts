@@ -6,7 +6,6 @@ import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { getNodeVolumeSources, keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
-import { describeRemovedMembers } from "../../model/service/members.ts";
 import { isJob, type Service } from "../../model/service/service.ts";
 import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
@@ -201,12 +200,10 @@ export function mayShareNode(view: View, spec: ServiceSpec, other: ServiceSpec):
 export function getWriterWarnings(view: View, spec: ServiceSpec, service: Service | undefined): readonly string[] {
   if (!keepsVolumes(spec) || switchLabel in spec.Labels) return [];
   const before = service && getRequestedService(service).spec;
-  const describe = (each: ServiceSpec) => [...describeOtherWriters(view, each), ...describeStartFirst(each)];
-  const known = new Set(before && describe(before));
-  return [...new Set(describe(spec))]
+  const known = new Set(before && describeOtherWriters(view, before));
+  return [...new Set(describeOtherWriters(view, spec))]
     .filter((warning) => !known.has(warning))
-    .map((warning) => formatVolumeName(warning, spec))
-    .concat(describeAddedReplicas(view, spec, before), describeRemovedMembers(before, spec) ?? []);
+    .map((warning) => formatVolumeName(warning, spec));
 }
 
 /** Returns the warnings for the start of a stopped service, whose database another service may have taken over. */
@@ -259,30 +256,5 @@ function describeOtherWriters(view: View, spec: ServiceSpec): readonly string[] 
     const isVisible = other.Labels[stackLabel] === spec.Labels[stackLabel];
     const name = isVisible ? `service ${other.Name}` : "a service of another stack";
     return `service ${spec.Name} and ${name} can both write to volume ${Source}: if it holds a database, remove one service or make its mount read-only`;
-  });
-}
-
-function describeStartFirst(spec: ServiceSpec): readonly string[] {
-  const names = listWrittenMounts(spec).map(({ Source }) => Source);
-  const change =
-    spec.UpdateConfig?.Order === "start-first"
-      ? "an update"
-      : spec.RollbackConfig?.Order === "start-first" && "a rollback";
-  if (names.length === 0 || change === false) return [];
-  return [
-    `with the order start-first, two tasks of service ${spec.Name} write to volume ${names.join(", ")} during ${change}: if it holds a database, use stop-first`,
-  ];
-}
-
-function describeAddedReplicas(view: View, spec: ServiceSpec, before: ServiceSpec | undefined): readonly string[] {
-  const replicas = spec.Mode.Replicated?.Replicas ?? 0;
-  if (replicas <= Math.max(1, before?.Mode.Replicated?.Replicas ?? 0)) return [];
-  return getNodeVolumeSources(spec.TaskTemplate).flatMap((name) => {
-    const { length } = [...view.volumesNamed(name)].filter(mayHoldLocalData);
-    if (length === 0 || length >= replicas) return [];
-    const effect = `an added replica of service ${spec.Name} starts with an empty volume ${name} on another node, or shares the files with a replica on the same node`;
-    return [
-      `${effect}: volumes are not replicated, so run a database with one replica; to share files, constrain the replicas to one node, or use an NFS volume`,
-    ];
   });
 }

@@ -122,8 +122,6 @@ export interface TaskStatus {
   readonly Err?: string;
   /** Skein extension. The warning is also copied to `Err` if the task has no error. */
   readonly ImageWarning?: string;
-  /** Skein extension. Set if the container may keep data in an anonymous volume by mistake. */
-  readonly VolumeWarning?: string;
   /** Skein extension. Set if the port of an HTTP route does not accept connections. `Err` has the details. */
   readonly RoutePorts?: "waiting" | "overdue";
   /** Skein extension. The results of the checks of a task that runs on a reachable node. */

@@ -1,7 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
+import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import type { ServiceSpec } from "../service/spec.ts";
 import type { DataMount } from "../volume/data-mount.ts";
-import type { Meta } from "./meta.ts";
+import { type Meta, newMeta } from "./meta.ts";
 
 /** The home of a replica slot that has data. The row outlives the slot's tasks. */
 export interface StoredReplica {
@@ -16,6 +17,8 @@ export interface StoredReplica {
   readonly mounts: readonly DataMount[];
   /** The anonymous volumes that no task needs, because the slot or the mount is gone. They expire. */
   readonly released: readonly ReleasedVolume[];
+  /** The slot's tasks at the time when its data was last switched. These tasks have used the previous copy. */
+  readonly earlierTaskIds: readonly TaskId[];
 }
 
 export interface ReleasedVolume extends DataMount {
@@ -26,4 +29,14 @@ export const releasedVolumeRetentionMs = 7 * 24 * 3_600_000;
 
 export function replicaId(serviceId: ServiceId, slot: number): string {
   return `${serviceId}/${slot}`;
+}
+
+export function createReplica(home: Pick<StoredReplica, "serviceId" | "slot" | "nodeId">, now: Instant): StoredReplica {
+  const id = replicaId(home.serviceId, home.slot);
+  return { id, meta: newMeta(now), ...home, mounts: [], released: [], earlierTaskIds: [] };
+}
+
+/** A global service has no replica rows, because each of its tasks belongs to a node anyway. */
+export function isGlobal({ Mode }: Pick<ServiceSpec, "Mode">): boolean {
+  return (Mode.Global ?? Mode.GlobalJob) !== undefined;
 }

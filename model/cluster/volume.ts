@@ -89,6 +89,8 @@ export interface ReportedVolume extends VolumeIds {
   readonly mark?: VolumeMark;
   /** True if the volume is on a disk of its own, and that disk is not mounted. */
   readonly isUnmounted?: boolean;
+  /** True for a host path that is a regular file. */
+  readonly isFile?: boolean;
   /** True for a temporary volume of a move or a restore. */
   readonly isStaging?: boolean;
 }
@@ -143,7 +145,7 @@ export function volumeId(nodeId: NodeId, name: string): string {
   return `${nodeId}/${name}`;
 }
 
-/** Engines name anonymous volumes with 64 hexadecimal digits. Nodes do not report anonymous volumes. */
+/** Engines name anonymous volumes with 64 hexadecimal digits. Nodes report only those that a replica has adopted. */
 export function isAnonymousVolumeName(name: string): boolean {
   return /^[0-9a-f]{64}$/.test(name);
 }

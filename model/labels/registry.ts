@@ -22,6 +22,7 @@ import { labelNames, pullLabel, takePortsLabel } from "./service.ts";
 import { stoppedLabel } from "./stopped.ts";
 import { validateMinAvailable } from "./update-order.ts";
 import { validateVolumeAffinity, volumeAffinityLabel } from "./volume-affinity.ts";
+import { volumeSharingLabel } from "./volume-sharing.ts";
 
 /** Returns whether the label is a Skein service label. */
 export function isServiceLabel(label: string): boolean {
@@ -119,6 +120,7 @@ const rules: ReadonlyMap<string, LabelRule> = new Map(
     [labelNames.lostAfter]: durationRule,
     [volumeMoveLabel]: createEnumRule("on", "off"),
     [volumeMoveKeepLabel]: durationRule,
+    [volumeSharingLabel]: createEnumRule("on", "off"),
     [volumeIgnoreLabel]: {
       expected: "a list of absolute container paths such as /cache,/var/log/app",
       accepts: isValidVolumeIgnore,

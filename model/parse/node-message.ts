@@ -12,6 +12,7 @@ import type { TaskReport } from "../task/assignment.ts";
 import type { CheckResult, CheckResults } from "../task/checks.ts";
 import { type ClosedPorts, maxReportedListeners } from "../task/closed-ports.ts";
 import { type TaskState, taskStates } from "../task/task.ts";
+import { type DataMount, maxAnonymousVolumes } from "../volume/data-mount.ts";
 import {
   choice,
   count,
@@ -239,7 +240,13 @@ const report: Field<TaskReport> = objectSchema<TaskReport>(
     pid: count,
     exitCode: keepZero(integer),
     hostPorts: list(boundPort),
-    anonymousVolumes: list(freeText),
+    keptVolumes: list(
+      objectSchema<Pick<DataMount, "name" | "target">>(
+        { name: freeText, target: freeText },
+        { defaults: { name: "", target: "" } },
+      ),
+      maxAnonymousVolumes,
+    ),
     isStarted: flag,
     isInterrupted: flag,
     closedPorts: objectSchema<ClosedPorts>(

@@ -34,12 +34,13 @@ const mark = objectSchema<Omit<VolumeMark, "isUnverified" | "isProvisional">>(
 
 const volume = objectSchema<ReportedVolume>(
   {
-    name,
+    name: { ...text, read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, 4_096)) }, // May be a host path.
     content: choice("data", "mounted", "empty", "remote"),
     stack: name,
     mark,
     isUnmounted: flag,
     isStaging: flag,
+    isFile: flag,
     directoryId: name,
     randomId: name,
   },

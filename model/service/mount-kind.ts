@@ -3,7 +3,7 @@ import type { Labels } from "../cluster/meta.ts";
 /**
  * What a mount means for a second task of the same replica:
  * - `scratch`: memory, which is empty in every container.
- * - `anonymous`: a volume without a name. No other task can mount it, and it is deleted with its container.
+ * - `anonymous`: a volume without a name. It belongs to its replica, or else to its container (see `isKeptTarget`).
  * - `host-provided`: a socket, a kernel interface or the time zone. Every host has its own, and two tasks can share it.
  * - `read-only`: files that the task cannot change.
  * - `node-data`: a named volume on the node's disk.
@@ -55,4 +55,4 @@ export function isLocalVolume(driver: string, options: Labels): boolean {
 
 const nonLocalFsTypes = /^(nfs|cifs|smb|ceph|glusterfs|9p|tmpfs)/i;
 const hostProvidedPaths =
-  /\.sock$|^\/(proc|sys|dev|usr\/share\/zoneinfo)(\/|$)|^\/etc\/(localtime|timezone|machine-id)$/;
+  /\.sock$|^\/(proc|sys|dev|usr\/share\/zoneinfo)(\/|$)|^\/(var\/)?run(\/(docker|containerd|dbus|udev|systemd)(\/.*)?|\/)?$|^\/etc\/(localtime|timezone|machine-id)$/;

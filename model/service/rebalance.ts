@@ -2,7 +2,6 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { rebalanceLabel } from "../labels/service.ts";
 import { getServiceSettings } from "../labels/settings.ts";
-import { keepsVolumes } from "../labels/volume-affinity.ts";
 import { getUpdateOperation } from "../operation/operation.ts";
 import { overlap } from "../operation/overlap.ts";
 import { getServingService, isHeld } from "../release/hold.ts";
@@ -53,8 +52,6 @@ export function getRebalanceBlockedReason(service: Service): string | undefined 
   if (settings.isStopped) return "is stopped";
   if (settings.onLost.kind === "fence")
     return "never runs two tasks of a replica at the same time (skein.on-lost=fence)";
-  if (keepsVolumes(getServingService(service).spec))
-    return "has local volume data on its nodes (skein.volume-affinity)";
   const { affinity } = settings;
   if ((affinity?.prefers.length ?? 0) > 0 || affinity?.byReserved === true) {
     return "uses custom node ranking (skein.prefer, skein.rank)";

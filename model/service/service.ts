@@ -65,10 +65,6 @@ export interface Service {
   readonly jobLastExecution?: Instant;
   /** The run state of a scheduled job. */
   readonly runs?: JobRuns;
-  /**
-   * Maps replica slots to the nodes that store their volume data. Contains only the slots that currently have no task.
-   */
-  readonly homes?: Readonly<Record<string, NodeId>>;
   /** The current or most recent move of the service's volumes to another node. */
   readonly move?: VolumeMove;
   readonly failover?: Failover;

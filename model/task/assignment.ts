@@ -7,6 +7,7 @@ import type { Checks } from "../labels/checks.ts";
 import type { ExtraSubnets } from "../network/addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { DataMount } from "../volume/data-mount.ts";
 import type { RefreshCount } from "../volume/refresh-count.ts";
 import type { UsedVolume } from "../volume/used-volume.ts";
 import type { CheckResults } from "./checks.ts";
@@ -116,7 +117,10 @@ export interface TaskItem {
     readonly directoryId?: string;
     readonly randomId?: string;
     readonly markedAt?: number;
+    readonly isRemote?: true;
   }[];
+  /** Absent for a global service, and if the leader predates replica rows. */
+  readonly data?: TaskData;
   /** The counts of the standby copies of the task's volumes. The task waits while a volume is behind its count. */
   readonly refreshCounts?: readonly RefreshCount[];
   /** Set while `refreshCounts` may be as old as the volumes, because only the standby's node could show that. */
@@ -318,6 +322,16 @@ export function getItemKey(item: AssignmentItem): string {
   }
 }
 
+/** The rules for a task's data. They follow the service's current labels, which `serviceLabels` may predate. */
+export interface TaskData {
+  /** Set unless several containers may write to the data. */
+  readonly isExclusive?: true;
+  /** Set if the replica keeps its anonymous volumes. The list has the volumes that it owns already. */
+  readonly anonymousVolumes?: readonly DataMount[];
+  /** The value of the label `skein.volume-ignore`. */
+  readonly ignoredPaths?: string;
+}
+
 /** A node's assignments, by key. */
 export type Assignments = ReadonlyMap<string, AssignmentItem>;
 
@@ -337,7 +351,8 @@ export interface TaskReport {
   readonly pid?: number;
   readonly exitCode?: number;
   readonly hostPorts?: readonly PortConfig[];
-  readonly anonymousVolumes?: readonly string[];
+  /** The anonymous volumes that the container mounts and that its replica keeps. */
+  readonly keptVolumes?: readonly Pick<DataMount, "name" | "target">[];
   /** See `TaskStatus` for this field and the next two fields. These fields may change while `state` stays the same. */
   readonly isStarted?: boolean;
   readonly hostname?: string;

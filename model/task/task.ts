@@ -3,6 +3,7 @@ import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
 import { isDiskFullError } from "../node/full-disk.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { DataMount } from "../volume/data-mount.ts";
 import type { CheckStatuses } from "./checks.ts";
 import type { ClosedPorts } from "./closed-ports.ts";
 import { replacesLostTask, type TaskOrigin } from "./origin.ts";
@@ -69,12 +70,11 @@ export interface Task {
     readonly randomId?: string;
     /** The time of the mark that the node has reported for the last decision. */
     readonly markedAt?: Instant;
+    /** Set for a host path that other nodes have on a network file system. */
+    readonly isRemote?: true;
   }[];
-  /**
-   * Set if the volume data of the task's slot was moved after this task had stopped. The value is the node that
-   * received the data.
-   */
-  readonly movedTo?: NodeId;
+  /** The slot's anonymous volumes. The task inherits them, and its node adds the volumes that it creates. */
+  readonly anonymousVolumes?: readonly DataMount[];
   /**
    * Set on a replica's newest task if the replica was stopped for a volume move or a backup run (see `SlotHold`). A new
    * task is created once the move or backup run no longer needs the replica to be stopped.
@@ -158,8 +158,6 @@ export interface TaskStatus {
   readonly exitCode?: number;
   /** The host-mode ports that were actually bound. */
   readonly hostPorts?: readonly PortConfig[];
-  /** The container paths of the anonymous volumes. Stored only for a task that also has named local volumes. */
-  readonly anonymousVolumes?: readonly string[];
   /** Set in the `starting` state when the container is running and the worker is waiting for it to open its ports. */
   readonly isStarted?: boolean;
   /** A starting task waits for these ports. A running task gets no requests from the routes that use them. */

@@ -21,6 +21,9 @@ export interface MountingTask {
   readonly anonymousVolumes?: readonly DataMount[];
 }
 
+/** The most anonymous volumes that a replica keeps. */
+export const maxAnonymousVolumes = 64;
+
 /** A volume's name cannot start with a slash. */
 export function isHostPath(name: string): boolean {
   return name.startsWith("/");

@@ -33,6 +33,8 @@ export interface Engine {
    * image was only built or loaded locally.
    */
   registryDigest(image: string): Promise<string | undefined>;
+  /** Returns the paths that the image declares with `VOLUME`. Throws "absent" if the image does not exist. */
+  imageVolumes(image: string): Promise<readonly string[]>;
   /** Pulls an image. The call has no time limit once the registry has responded. */
   pull(image: string, request: PullRequest): Promise<void>;
   /**
@@ -81,13 +83,15 @@ export interface Engine {
   exec(containerId: string, request: ExecRequest): Promise<ExecResult>;
   /** Runs the container's health check once. The result does not change the container's health status. */
   passesHealthCheck(containerId: string, signal: AbortSignal): Promise<boolean>;
-  /** Force-removes the container and its anonymous volumes. Does nothing if the container does not exist. */
+  /** Force-removes the container and its untracked anonymous volumes. Does nothing if the container does not exist. */
   remove(containerId: string): Promise<void>;
   /** Like `events`, but for a single container that has no Skein labels. */
   containerEvents?(containerId: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>>;
   inspect(containerIdOrName: string): Promise<ContainerStatus | undefined>;
   /** Lists all containers with the label, in any state. */
   list(label: string): Promise<readonly ContainerListing[]>;
+  /** Lists all running containers, including those that Skein does not manage. */
+  listRunning(): Promise<readonly Pick<ContainerStatus, "id" | "name" | "labels" | "mounts">[]>;
   /**
    * Streams the events of all containers that have the given label, until the signal aborts. Throws when the engine
    * becomes unavailable.
@@ -96,7 +100,8 @@ export interface Engine {
   logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine>;
   /**
    * Returns the volume and all containers that mount it, including stopped containers. Returns undefined if the volume
-   * does not exist.
+   * does not exist. A tracked host path is a volume whose device is that path. `createVolume` and `removeVolume` only
+   * start and stop tracking it.
    */
   volume(name: string): Promise<EngineVolume | undefined>;
   /** Creates a volume of the `local` driver. An existing volume is not changed. */
@@ -279,6 +284,8 @@ export interface VolumeStore {
   watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]>;
   /** Returns the size of the volume's files, or undefined if they are not stored locally or the signal aborts first. */
   measure(name: string, signal: AbortSignal): Promise<VolumeUsage["bytes"]>;
+  /** Makes `watch` list a host path, or a volume that the engine has named. Such a volume then outlives its container. */
+  track(name: string, labels: Labels): Promise<void>;
   /** Makes `watch` inspect the volume again, after a change for which the engine sends no event. */
   recheck?(name: string): void;
   /** Returns undefined if the volume does not exist. */

@@ -17,7 +17,6 @@ interface TaskContext {
   /** Looks up the network of an attachment. */
   readonly networkOf: (id: NetworkId) => Network | undefined;
   readonly ingressOf?: IngressLookup;
-  readonly volumeWarning?: string | undefined;
   /** Whether the task is on a down node, and still receives its service's traffic. */
   readonly keepsTraffic?: boolean;
   readonly now: Instant;
@@ -66,7 +65,7 @@ export function getReportedDesiredState(
   return nodeLossPolicy.kind === "replace" && away + nodeLossPolicy.afterMs <= now ? "shutdown" : desiredState;
 }
 
-function convertStatus(task: Task, { now, volumeWarning, keepsTraffic }: TaskContext): answer.TaskStatus {
+function convertStatus(task: Task, { now, keepsTraffic }: TaskContext): answer.TaskStatus {
   const { status } = task;
   // Report no PID or ports for an exited task, although the stored task still has the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
@@ -88,7 +87,6 @@ function convertStatus(task: Task, { now, volumeWarning, keepsTraffic }: TaskCon
     Err:
       error ?? (closedPorts && describeClosedPorts(closedPorts)) ?? (checks && describeUnready(task)) ?? imageWarning,
     ImageWarning: imageWarning,
-    VolumeWarning: volumeWarning,
     RoutePorts: closedPorts && (closedPorts.isOverdue === true ? "overdue" : "waiting"),
     Checks: checks && {
       ...(checks.ready && { Ready: convertCheck(checks.ready) }),

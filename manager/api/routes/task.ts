@@ -1,10 +1,8 @@
 import type { View } from "../../../model/cluster/view.ts";
-import { getServingService } from "../../../model/release/hold.ts";
 import { formatTaskName } from "../../../model/service/service.ts";
 import { isBackend, isUnconfirmed, selectBackends } from "../../../model/task/backends.ts";
 import { describeMissingPrimary, describeUnready, passesPrimaryCheck } from "../../../model/task/checks.ts";
 import { isRunning, type Task, taskStates } from "../../../model/task/task.ts";
-import { getAnonymousVolumeWarning } from "../../volume/anonymous-volumes.ts";
 import type { ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
 import { createIngressLookup } from "../convert/ingress-attachment.ts";
@@ -45,7 +43,6 @@ async function listTasks(manager: ReadBackend, { query, headers }: Call): Promis
       ? convertTask(isDockerProgress ? toProgressTask(view, task) : task, {
           networkOf: (id) => view.network(id),
           ingressOf,
-          volumeWarning: getVolumeWarning(view, task),
           keepsTraffic: keepsTraffic(view, task),
           now,
         })
@@ -72,7 +69,6 @@ async function getTask(manager: ReadBackend, { params }: Call): Promise<ApiRespo
     convertTask(task, {
       networkOf: (id) => view.network(id),
       ingressOf: createIngressLookup(view),
-      volumeWarning: getVolumeWarning(view, task),
       keepsTraffic: keepsTraffic(view, task),
       now,
     }),
@@ -86,12 +82,6 @@ function keepsTraffic(view: View, task: Task): boolean {
   // The search for a backend usually ends early, which keeps the list of a large service fast.
   if (service === undefined || (!passesPrimaryCheck(task) && tasks.some(isBackend))) return false;
   return selectBackends(service, tasks).some(({ id }) => id === task.id);
-}
-
-function getVolumeWarning(view: View, { serviceId, spec, status }: Task): string | undefined {
-  if (status.anonymousVolumes === undefined || status.state !== "running") return undefined;
-  const service = view.service(serviceId);
-  return service && getAnonymousVolumeWarning(status.anonymousVolumes, spec, getServingService(service).spec);
 }
 
 /** Finds the node and task of a swarm container. */

@@ -108,7 +108,7 @@ export function checkAndRemoveNode(
   command: Command & { kind: "removeNode" },
   context: Context,
 ): CommandResult {
-  rejectRemovalWithData(draft, command, context);
+  rejectRemovalWithData(draft, command);
   if (!command.force) for (const { checkNodeRemoval } of context.features) checkNodeRemoval?.(draft, command.id);
   const losses = command.force ? listNodeLosses(draft, command.id) : [];
   const labels = [draft.node(command.id)?.spec.Labels ?? {}];

@@ -1,7 +1,7 @@
 import { precondition } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
-import { getRebalanceBlockedReason } from "../../../model/service/rebalance.ts";
 import type { Draft } from "../../store/draft.ts";
+import { findRebalanceBlocker } from "../../volume/replicas.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 
@@ -15,7 +15,7 @@ export function rebalanceService(
   { now }: Context,
 ): CommandResult {
   const service = requireRow(draft, "service", id);
-  const reason = getRebalanceBlockedReason(service);
+  const reason = findRebalanceBlocker(draft, service);
   if (reason !== undefined)
     throw precondition(`service ${service.spec.Name} ${reason}: its tasks cannot be rebalanced`);
   if (service.rebalance?.state === "running") return done;

@@ -42,6 +42,7 @@ import type { Draft } from "../../store/draft.ts";
 import { getNetworks, nameKey } from "../../store/index.ts";
 import { resolveSpec } from "../../store/references.ts";
 import { getNextSpecVersion, resolveServiceRollback, type Version } from "../../store/service-rollback.ts";
+import { rejectSecondWriter } from "../../volume/single-writer.ts";
 import { rejectSecondDatabaseServer } from "../../volume/writers.ts";
 import { done, isVersionCurrent, requireCurrentVersion, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -298,6 +299,7 @@ export function validateAndResolveSpec(
 
 /** Lets each feature check a spec that `validateAndResolveSpec` returned. Throws, or returns warnings. */
 export function checkWithFeatures(draft: Draft, spec: ServiceSpec, check: ServiceCheck): readonly string[] {
+  if (!isRevisionStep(check)) rejectSecondWriter(draft, spec, check.service);
   const warnings = check.context.features.flatMap(({ checkService }) => checkService?.(draft, spec, check) ?? []);
   return isRevisionStep(check) ? [] : warnings;
 }

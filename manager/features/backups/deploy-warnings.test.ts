@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
-import { getAnonymousVolumeWarning } from "../../volume/anonymous-volumes.ts";
 import { getBackupWarnings } from "./deploy-warnings.ts";
 
 const backedUp = "skein.backup.to=offsite";
@@ -34,17 +33,4 @@ test("warns when a dump could not be restored because the service has several vo
   ];
   expect(getBackupWarnings(createSpec(options))).toEqual([expect.stringContaining("skein.backup.volumes")]);
   expect(getBackupWarnings(createSpec([...options, "skein.backup.volumes=data"]))).toEqual([]);
-});
-
-test.each([
-  ["/var/lib/db/data", [], true],
-  ["/var/lib", [], true],
-  ["/data/configdb", [backedUp], true],
-  ["/data/configdb", [backedUp, "volume+=mongo:/data/db"], false],
-  ["/var/lib/db2", [], false],
-  ["/var/lib/db2", [backedUp], true],
-  ["/var/lib/db2", [backedUp, "skein.volume-ignore=/var/lib/db2"], false],
-])("decides whether to warn about an anonymous volume at %s with the options %j", (path, options, warns) => {
-  const spec = createSpec(options);
-  expect(getAnonymousVolumeWarning([path], spec.TaskTemplate, spec)?.includes(path) ?? false).toBe(warns);
 });

@@ -11,7 +11,6 @@ import { findServiceProblems } from "../../api/overview/problem.ts";
 import { evaluateHealth } from "../../plan/rollout/health.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
-import { getWriterWarnings } from "../../volume/writers.ts";
 import { targetSettings } from "../backups/control/test/simulation.ts";
 import { explainChecks } from "./problems.ts";
 import { getMemberWarnings } from "./spec-warnings.ts";
@@ -166,15 +165,6 @@ test("still explains two primaries once their alert is due", () => {
   expect(explainChecks(script.world.state, getService(), script.world.now + 60_000).Warnings).toEqual([
     expect.stringMatching(/^db has 2 primaries: /),
   ]);
-});
-
-test("warns when a set is scaled below its majority", () => {
-  const toSpec = (replicas: number) =>
-    serviceSpec("pg", [`replicas=${replicas}`, "hostname=pg-{{.Task.Slot}}", "volume=pg-{{.Task.Slot}}:/data"]);
-  script.world.mustRun({ kind: "createService", spec: toSpec(3) });
-  const { state } = script.world;
-  const warnings = [0, 1, 2].map((replicas) => getWriterWarnings(state, toSpec(replicas), state.serviceByName("pg")));
-  expect(warnings).toEqual([[], [expect.stringContaining("keeps only 1 of its 3 members")], []]);
 });
 
 test("gives the checks time to fail before a set without its majority converges", () => {

@@ -23,8 +23,7 @@ export function getStartState(
 ): StartState {
   if (service.removedAt !== undefined || getServiceSettings(service.spec).isStopped) return { kind: "unneeded" };
   const tasks = listSlotReplicas(view, service, slot);
-  // The switch has set `movedTo` on all earlier tasks.
-  const newTasks = tasks.filter(({ movedTo }) => movedTo === undefined);
+  const newTasks = tasks.filter(({ id }) => view.replica(service.id, slot)?.earlierTaskIds.includes(id) !== true);
   if (newTasks.some((task) => isAssigned(task) && task.nodeId !== to))
     return { kind: "failed", reason: "the replica has been switched to another copy" };
   if (newTasks.some(isAvailable)) return { kind: "running" };

@@ -4,16 +4,16 @@ import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { rebalanceLabel } from "../../../model/labels/service.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
-import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNodeArgument } from "../../../model/node/argument.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getUpdateOperation } from "../../../model/operation/operation.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
-import { getRebalanceBlockedReason, isSpreadByDefault } from "../../../model/service/rebalance.ts";
+import { isSpreadByDefault } from "../../../model/service/rebalance.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAvailable } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../../scheduler/filter.ts";
+import { findRebalanceBlocker, pinsReplicas } from "../../volume/replicas.ts";
 
 /** The time that the planner gets to spread the replicas before an alert is raised. */
 const spreadGraceMs = 120_000;
@@ -42,6 +42,7 @@ export function findColocation(
   if (node === undefined || target === undefined) return undefined;
   const since = getMaximum(tasks.map(({ status }) => status.timestamp));
   const command = suggestCommand(
+    view,
     service,
     getMaximum(tasks.map(({ slot }) => slot)),
     getNodeArgument(target, view.nodes()),
@@ -55,13 +56,14 @@ export function findColocation(
     since,
     command,
   };
-  const isAutomatic = isSpreadByDefault(service) || getServiceSettings(spec).isAutoRebalanced;
+  const isAutomatic =
+    !pinsReplicas(view, service) && (isSpreadByDefault(service) || getServiceSettings(spec).isAutoRebalanced);
   const possibleSince = Math.max(since, getMinimum(otherNodes.map(({ meta }) => meta.updatedAt)));
   return { problem, reportAt: isAutomatic ? possibleSince + spreadGraceMs : since };
 }
 
-function suggestCommand(service: Service, slot: number, target: string): string {
+function suggestCommand(view: View, service: Service, slot: number, target: string): string {
   const { spec } = getServingService(service);
-  if (keepsVolumes(spec)) return `skein service move --slot ${slot} --to ${target} ${spec.Name}`;
-  return `skein service ${getRebalanceBlockedReason(service) === undefined ? "rebalance" : "restart"} ${spec.Name}`;
+  if (pinsReplicas(view, service)) return `skein service move --slot ${slot} --to ${target} ${spec.Name}`;
+  return `skein service ${findRebalanceBlocker(view, service) === undefined ? "rebalance" : "restart"} ${spec.Name}`;
 }

@@ -55,6 +55,7 @@ import { FullDiskGuard, getRaftLogDiskChanges, isHealthy } from "../membership/f
 import { getNextMembershipAction, type MembershipAction, UnknownMembers } from "../membership/reconcile.ts";
 import { StalledLogDetector } from "../membership/stalled-logs.ts";
 import type { Store } from "../store.ts";
+import { createReleasedVolumeController } from "../volumes/released-volumes.ts";
 import { createVolumeReportController } from "../volumes/volume-collector.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { LeaderLoop, type LoopOptions } from "./loop.ts";
@@ -408,6 +409,7 @@ export class Leader implements ManagerBackend {
     const port = this.#createPort();
     this.#controllers = new ControllerRuntime(port, [
       createVolumeReportController(port),
+      createReleasedVolumeController(port),
       ...this.#options.features.flatMap(({ createControllers }) => createControllers?.(port) ?? []),
     ]);
     // A node that has already connected sends no further status report that would start its jobs.

@@ -1,11 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
-import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
 import { mayBeMounted } from "../../../model/volume/copy-state.ts";
+import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import { isMoveActive } from "../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { Draft, Write } from "../../store/draft.ts";
@@ -105,7 +105,7 @@ function getServiceId({ before, after }: Write & { readonly table: "task" }): st
 }
 
 function mayHaveReleasedVolumes(task: Task): boolean {
-  return task.desiredState === "remove" || (hasNodeVolumes(task.spec) && !isLive(task));
+  return task.desiredState === "remove" || (hasDataMounts(task) && !isLive(task));
 }
 
 /** Whether the change may allow a pending task to start on its drained node. See `staysDuringDrain`. */

@@ -3,7 +3,6 @@ import type { ServiceId, TaskId } from "../../../base/id.ts";
 import type { Pausable } from "../../../base/pausable.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
-import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { getServingService, hasServingConfig } from "../../../model/release/hold.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
@@ -11,6 +10,7 @@ import { withBlockedReason } from "../../../model/task/blocked-reason.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
+import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressExplanation } from "../../../scheduler/filter.ts";
 import { claimGenericResources, getName } from "../../../scheduler/generic-resources.ts";
@@ -264,15 +264,14 @@ class GroupPlacer {
    * with these copies, because a task on one of those nodes would mount the outdated data.
    */
   #findSupersededCopies(first: Task): readonly Volume[] {
-    if (!hasNodeVolumes(first.spec) || !this.#draft.has("volume", "superseded", "yes")) return [];
+    if (!hasDataMounts(first) || !this.#draft.has("volume", "superseded", "yes")) return [];
     const tasks = [...this.#group.inOrder()].flatMap(({ id }) => this.#draft.task(id) ?? []);
     return tasks.flatMap((task) => findSupersededCopies(this.#draft, task));
   }
 
   #createVolumeLocator(task: Task): SlotVolumeLocator | undefined {
     // Only a spec without volume affinity can have canary tasks, although the running version may still have affinity.
-    const row =
-      hasNodeVolumes(task.spec) && task.role.kind !== "canary" ? this.#draft.service(task.serviceId) : undefined;
+    const row = hasDataMounts(task) && task.role.kind !== "canary" ? this.#draft.service(task.serviceId) : undefined;
     const service = row !== undefined && hasServingConfig(task) ? getServingService(row) : row;
     if (service === undefined || !followsVolumes(service)) return undefined;
     return new SlotVolumeLocator(this.#draft, service, new TasksBySlot(this.#draft, service, this.#cycle.clusterIndex));

@@ -1,8 +1,8 @@
 import type { NodeId } from "../../../base/id.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
-import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { getReservation } from "../../../model/volume/copy-state.ts";
+import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import type { Group } from "../../../scheduler/place.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
@@ -17,7 +17,7 @@ import { findNewerStandbyHint } from "../../volume/recovery.ts";
 
 /** Returns the outdated volume copies that the task would mount if it were placed on their nodes. */
 export function findSupersededCopies(view: IndexedView, task: Task, nodeId?: NodeId): readonly Volume[] {
-  if (!hasNodeVolumes(task.spec)) return [];
+  if (!hasDataMounts(task)) return [];
   return view.find("volume", "superseded", "yes").filter((copy) => {
     const node = nodeId === undefined || nodeId === copy.nodeId ? view.node(copy.nodeId) : undefined;
     return node !== undefined && getVolumeNames(task, getTemplateNode(node.id, node)).includes(copy.name);

@@ -1,39 +1,27 @@
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getNodeVolumeSources, hasNodeVolumes, keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { getServingService, isReplica, listActiveSpecs } from "../../../model/release/hold.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { withBlockedReason } from "../../../model/task/blocked-reason.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../../model/task/task.ts";
+import { hasDataMounts, listSpecMounts } from "../../../model/volume/data-mount.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { Draft } from "../../store/draft.ts";
-import {
-  findLatestVolumeNode,
-  followsVolumes,
-  getTemplateNode,
-  getVolumeNames,
-  getVolumeNode,
-} from "../../volume/copies.ts";
+import { expandMounts, followsVolumes, getSlotTask, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { hasNoReportedFiles } from "../../volume/hints.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
 import { formatLostDataHint } from "../../volume/recovery.ts";
+import { holdsReplica } from "../../volume/replicas.ts";
 import { listDataProblems } from "../../volume/slot-data.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";
-
-/*
- * The "home" of a replica slot is the node on which the slot's task last ran. The home is derived from the slot's
- * tasks. It is saved in the service before the slot's last task is deleted. If a volume exists on several nodes, the
- * copy on the home node is used. If the home node does not report its volumes, the slot's volumes are assumed to be on
- * that node.
- */
 
 /** Lazily locates the volume data of a service's slots. */
 export class SlotVolumeLocator {
@@ -53,8 +41,9 @@ export class SlotVolumeLocator {
    * later.
    */
   of(slot: number): NodeId | undefined {
-    const { spec, specVersion } = getServingService(this.#service);
-    if (!keepsVolumes(spec)) return undefined;
+    const service = getServingService(this.#service);
+    const { spec, specVersion } = service;
+    if (!followsVolumes(this.#service) || !hasDataMounts(getSlotTask(this.#view, service, slot))) return undefined;
     const location = this.locate({ slot, spec: spec.TaskTemplate, specVersion });
     return location.kind === "node" ? location.nodeId : undefined;
   }
@@ -64,7 +53,7 @@ export class SlotVolumeLocator {
     const locator = this.#locators.get(key) ?? new VolumeLocator(this.#view, this.#service, spec);
     this.#locators.set(key, locator);
     const tasks = this.#tasksBySlot.in(slot);
-    const location = locator.locate(slot, findLatestVolumeNode(tasks) ?? this.#service.homes?.[slot]);
+    const location = locator.locate(slot);
     if (location.kind !== "anywhere") return location;
     const nodeId = this.#findSharingNode(tasks, { spec, specVersion });
     if (nodeId !== undefined) return { kind: "node", nodeId };
@@ -74,14 +63,12 @@ export class SlotVolumeLocator {
       return { kind: "wait", reason, isBrief: true };
     }
     const listPreferred = (): readonly NodeId[] => {
-      const preferred = location.listPreferred();
+      const preferred = [...this.#preferAnonymousVolumes(slot, specVersion), ...location.listPreferred()];
       if (preferred.length === 0) return preferred;
       // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume behind,
       // which would otherwise draw every later attempt to the same node. A task with other volumes was no such attempt.
-      const sources = getNodeVolumeSources(spec);
-      const attempts = tasks.filter((task) =>
-        getNodeVolumeSources(task.spec).some((source) => sources.includes(source)),
-      );
+      const sources = listSources(spec);
+      const attempts = tasks.filter((task) => listSources(task.spec).some((source) => sources.includes(source)));
       const triedNodes = new Set(attempts.map(({ nodeId }) => nodeId));
       return preferred.filter((id) => !triedNodes.has(id));
     };
@@ -89,14 +76,29 @@ export class SlotVolumeLocator {
   }
 
   /**
+   * The previous task may write its first files while it stops, so its successor prefers the same node. That does not
+   * apply to a task that is meant to leave the node, or after a failed start.
+   */
+  #preferAnonymousVolumes(slot: number, specVersion: number): readonly NodeId[] {
+    const replica = this.#view.replica(this.#service.id, slot);
+    if (replica?.mounts.some(({ kind }) => kind === "anonymous") !== true) return [];
+    const isLeaving = (task: Task): boolean =>
+      task.specVersion === specVersion &&
+      isLive(task) &&
+      (task.replaces !== undefined || task.restart?.failedOn !== undefined) &&
+      this.#view.task(task.replaces?.taskId ?? task.id)?.specVersion === specVersion;
+    return this.#tasksBySlot.in(slot).some(isLeaving) ? [] : [replica.nodeId];
+  }
+
+  /**
    * Returns the node of an earlier task that was allowed to start with the same volumes, but has not reported whether it
    * did. If that node goes down, `trackVolumes` records the volumes instead.
    */
   #findUnreportedWriter(tasks: readonly Task[], spec: Task["spec"]): Node | undefined {
-    const sources = getNodeVolumeSources(spec);
+    const sources = listSources(spec);
     return tasks
       .filter((task) => mayBeRunning(task) && task.status.runningAt === undefined)
-      .filter((task) => getNodeVolumeSources(task.spec).some((source) => sources.includes(source)))
+      .filter((task) => listSources(task.spec).some((source) => sources.includes(source)))
       .map(({ nodeId }) => (nodeId === undefined ? undefined : this.#view.node(nodeId)))
       .find((node) => node !== undefined && node.status.state !== "down");
   }
@@ -110,7 +112,7 @@ export class SlotVolumeLocator {
     { spec, specVersion }: Pick<Task, "spec" | "specVersion">,
   ): NodeId | undefined {
     const isRelease = specVersion === 0; // See `getReleaseOrCanaryFields`.
-    const sources = getNodeVolumeSources(spec);
+    const sources = listSources(spec);
     return tasks.find((other) => {
       const isSameKind = isCommand(other) === isRelease && other.role.kind !== "run" && !isRunSpec(spec);
       if (isSameKind || !isLive(other) || !isAssigned(other)) return false;
@@ -118,9 +120,13 @@ export class SlotVolumeLocator {
       // A replica that cannot start must not block the update that moves it elsewhere.
       if (node === undefined || (other.restart !== undefined && !satisfiesConstraints(getConstraints(spec), node)))
         return false;
-      return getNodeVolumeSources(other.spec).some((source) => sources.includes(source));
+      return listSources(other.spec).some((source) => sources.includes(source));
     })?.nodeId;
   }
+}
+
+function listSources(spec: Task["spec"]): readonly string[] {
+  return listSpecMounts(spec).map(({ name }) => name);
 }
 
 /** Pins an unscheduled task to the node that its volumes require. Returns the same object if nothing changes. */
@@ -130,7 +136,7 @@ export function withLocation(task: Task, location: VolumeLocation): Task {
     return task.nodeId === nodeId ? task : { ...task, nodeId, homeId: nodeId };
   }
   if (location.kind === "anywhere") return task.homeId === undefined ? task : omit(task, ["nodeId", "homeId"]);
-  // Keep `homeId`, because this task may be the only record of the node on which the slot last ran.
+  // Keep `homeId`, so that no other slot claims the copy on that node.
   const unpinnedTask = task.nodeId === undefined ? task : omit(task, ["nodeId"]);
   if (task.status.state === "new") return unpinnedTask; // Keep the error that explains why the task has no address.
   return withBlockedReason(unpinnedTask, { kind: "noNode", filters: [], error: location.reason });
@@ -146,8 +152,7 @@ export function relocateWaitingTasks(
   tasks: readonly Task[],
   { budget, clusterIndex }: PlanContext,
 ): number | undefined {
-  const hasData = listActiveSpecs(service).some(keepsVolumes);
-  if (service.removedAt !== undefined || !hasData) return 0;
+  if (service.removedAt !== undefined || !followsVolumes(service)) return 0;
   const volumeLocator = new SlotVolumeLocator(draft, service, new TasksBySlot(draft, service, clusterIndex));
   let changed = 0;
   for (const task of tasks) {
@@ -162,55 +167,21 @@ export function relocateWaitingTasks(
 }
 
 /**
- * Returns the new value of `service.homes`, or undefined if there is nothing to save. `homes` records the node on which
- * each slot last ran. It is derived from the slot's tasks, so it must be saved before those tasks are deleted. `tasks`
- * must contain all tasks of each slot.
- */
-export function getVolumeNodesToSave(
-  deletedTasks: readonly Task[],
-  {
-    view,
-    service,
-    tasks: allTasks,
-  }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
-): Service["homes"] {
-  if (deletedTasks.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return undefined;
-  // A release task of a pending update may mount other volumes, and then says nothing about the replica's data.
-  const sources = getNodeVolumeSources(getServingService(service).spec.TaskTemplate);
-  const tasks = allTasks.filter(
-    (task) => isReplica(task) || getNodeVolumeSources(task.spec).some((source) => sources.includes(source)),
-  );
-  const keptTasks = tasks.filter((task) => !deletedTasks.includes(task));
-  const listSlots = (some: readonly Task[], matches: (task: Task) => unknown) =>
-    new Set(some.filter(matches).map(({ slot }) => slot));
-  const hasUsedData = ({ movedTo, status }: Task): boolean => (movedTo ?? status.runningAt) !== undefined;
-  const [pinned, proven] = [listSlots(keptTasks, getVolumeNode), listSlots(keptTasks, hasUsedData)];
-  const [affected, losingProof] = [listSlots(deletedTasks, () => true), listSlots(deletedTasks, hasUsedData)];
-  // A task that is only pinned does not show that the service has used the data (see `isUsedByService`).
-  const isLost = (slot: number): boolean => !(losingProof.has(slot) ? proven : pinned).has(slot);
-  const lost = [...Map.groupBy(tasks, ({ slot }) => slot)].filter(([slot]) => affected.has(slot) && isLost(slot));
-  const found = lost.flatMap(([slot, members]) => {
-    const volumeNodeId = findLatestVolumeNode(members);
-    return volumeNodeId === undefined || view.node(volumeNodeId) === undefined
-      ? []
-      : [[String(slot), volumeNodeId] as const];
-  });
-  if (found.every(([slot, volumeNodeId]) => service.homes?.[slot] === volumeNodeId)) return undefined;
-  return { ...service.homes, ...Object.fromEntries(found) };
-}
-
-/**
  * Whether the task is waiting for the node that holds its volume. The state of that node does not matter. The task
  * stops waiting only if the node leaves the swarm.
  */
 export function isWaitingForVolumeNode(task: Task, service: Service, view: View): boolean {
   if (task.homeId === undefined || isAssigned(task)) return false;
-  return isPinnedByVolumes(task, service) && view.node(task.homeId) !== undefined;
+  return isPinnedByVolumes(view, task, service) && view.node(task.homeId) !== undefined;
 }
 
 /** Whether the task's successor has to run on the same node. */
-export function isPinnedByVolumes({ spec }: Task, service: Service): boolean {
-  return keepsVolumes(getServingService(service).spec) && hasNodeVolumes(spec);
+export function isPinnedByVolumes(view: View, task: Task, service: Service): boolean {
+  const nodeId = task.nodeId ?? task.homeId;
+  if (nodeId === undefined || !followsVolumes(service)) return false;
+  return expandMounts(task, getTemplateNode(nodeId, view.node(nodeId))).some((mount) =>
+    holdsReplica(view, getServingService(service), mount, nodeId),
+  );
 }
 
 /** Builds the user-facing reason why a task is waiting for its volume's node. */

@@ -2,8 +2,6 @@ import { type Instant, never } from "../../../base/clock.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
-import { startsReplacementFirst } from "../../../model/labels/update-order.ts";
-import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { needsDataPath } from "../../../model/network/requirements.ts";
 import { findCondition, getConditions, type NodeCondition } from "../../../model/node/condition.ts";
 import { isIsolated } from "../../../model/node/isolation.ts";
@@ -12,7 +10,9 @@ import { mountsData } from "../../../model/service/mount-kind.ts";
 import { type ConfiguredService, getMode } from "../../../model/service/service.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
+import { overlapsOnMove } from "../../volume/single-writer.ts";
 import type { Slot } from "../index/slot.ts";
+import { isPinnedByVolumes } from "../place/volume-affinity.ts";
 import { isOutdated } from "./outdated.ts";
 
 /* Decides which tasks leave a node because of its conditions. */
@@ -27,17 +27,22 @@ export function getEvacuationTime(task: Task, node: Node, service: ConfiguredSer
       (evacuates === "networked" &&
         needsDataPath(task.spec, view, withHttpRoutePorts(service.endpoint.ports, service))),
   );
-  return getDepartureTime(task, condition, service);
+  return getDepartureTime(task, condition, service, view);
 }
 
 /** Returns the time from which a successor no longer waits for this task, because the node cannot stop any task. */
-export function getAbandonTime(task: Task, node: Node, service: ConfiguredService): Instant {
+export function getAbandonTime(task: Task, node: Node, service: ConfiguredService, view: View): Instant {
   const condition = findCondition(node, ({ evacuates }) => evacuates === "all");
-  return getDepartureTime(task, condition, service);
+  return getDepartureTime(task, condition, service, view);
 }
 
-function getDepartureTime(task: Task, condition: NodeCondition | undefined, service: ConfiguredService): Instant {
-  if (condition === undefined || !isMovable(task, service)) return never;
+function getDepartureTime(
+  task: Task,
+  condition: NodeCondition | undefined,
+  service: ConfiguredService,
+  view: View,
+): Instant {
+  if (condition === undefined || !isMovable(task, service, view)) return never;
   const { onLost } = getServiceSettings(service.spec);
   return onLost.kind === "replace" ? condition.since + onLost.afterMs : never;
 }
@@ -57,7 +62,10 @@ export function staysWithLocalData(
   const sharesNetwork = ({ attachments }: Task): boolean =>
     attachments.some(({ networkId }) => networks.has(networkId));
   return [...view.tasksOfNode(node.id)].some(
-    (other) => other.status.state === "running" && mountsData(other.spec) && sharesNetwork(other),
+    (other) =>
+      other.status.state === "running" &&
+      (mountsData(other.spec) || other.anonymousVolumes !== undefined) &&
+      sharesNetwork(other),
   );
 }
 
@@ -69,7 +77,7 @@ export function yieldsToReplacement(
   { service, view }: { readonly service: ConfiguredService; readonly view: View },
 ): boolean {
   if (findCondition(node, ({ keepsReplacements }) => keepsReplacements) === undefined) return false;
-  if (!isMovable(task, service)) return false;
+  if (!isMovable(task, service, view)) return false;
   return slot.wanted.some((other) => {
     const otherNode = other.nodeId && view.node(other.nodeId);
     const isHealthy = otherNode?.status.state === "ready" && getConditions(otherNode).length === 0;
@@ -83,8 +91,10 @@ export function yieldsToReplacement(
  * Whether a second copy of the task may start on another node while the task still runs. Its data
  * would be left behind or get two writers, so the service must allow the overlap with its update order.
  */
-function isMovable(task: Task, { spec, attachedTo }: ConfiguredService): boolean {
-  if (getMode(spec.Mode).kind !== "replicated" || attachedTo !== undefined || keepsVolumes(spec)) return false;
+function isMovable(task: Task, service: ConfiguredService, view: View): boolean {
+  const { spec, attachedTo } = service;
+  if (getMode(spec.Mode).kind !== "replicated" || attachedTo !== undefined || isPinnedByVolumes(view, task, service))
+    return false;
   if (!isAssigned(task) || isCommand(task) || task.spec.RestartPolicy?.Condition === "none") return false;
-  return startsReplacementFirst(spec) || !mountsData(task.spec);
+  return overlapsOnMove(view, service) || !mountsData(task.spec);
 }

@@ -71,7 +71,7 @@ function getLossReason(
     // The node may return without the volume, which releases the replacement to start elsewhere. If this task were
     // kept, both could then start.
     const isFirst = task.status.runningAt === undefined && task.homeId === undefined;
-    return isFirst && isPinnedByVolumes(task, service) ? "down" : "away";
+    return isFirst && isPinnedByVolumes(view, task, service) ? "down" : "away";
   }
   // Leave the task running if the restart condition is `none`, because no task would replace it.
   if (task.spec.RestartPolicy?.Condition !== "none" && isBlockedByUnkillableTask(task, view)) return "down";

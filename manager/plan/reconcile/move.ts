@@ -1,6 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { startsReplacementFirst } from "../../../model/labels/update-order.ts";
 import { exitedOnItsOwn, isAvailable, isLive, isRunning, type Task } from "../../../model/task/task.ts";
+import { overlapsOnMove } from "../../volume/single-writer.ts";
 import type { Slot } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { staysWithLocalData } from "./evacuation.ts";
@@ -34,7 +34,7 @@ export function move(
   // No user has requested the move from an impaired node, so that move must never stop a task without a replacement.
   const impaired = evaluations.find(({ task, loss }) => task === departingTask && loss === "impaired");
   const isStartFirst =
-    impaired !== undefined || (startsReplacementFirst(context.service.spec) && allowsReplacement(departingTask, slot));
+    impaired !== undefined || (overlapsOnMove(context.view, context.service) && allowsReplacement(departingTask, slot));
   if (!isStartFirst && context.disruptionBudget.takeForMove(displacedTasks)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displacedTasks.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation))) {

@@ -7,12 +7,7 @@ import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { isReplica } from "../../../model/release/hold.ts";
-import {
-  getRebalanceBlockedReason,
-  isSpreadByDefault,
-  type Move,
-  type RebalanceStatus,
-} from "../../../model/service/rebalance.ts";
+import { isSpreadByDefault, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { failsReadyCheck } from "../../../model/task/checks.ts";
 import { exitedOnItsOwn, getUpSince, isAssigned, isLive, isUp, type Task } from "../../../model/task/task.ts";
@@ -20,6 +15,7 @@ import { findRejectingFilter } from "../../../scheduler/filter.ts";
 import { buildRequirements, type Group, getActiveFilters } from "../../../scheduler/place.ts";
 import { rebalance } from "../../../scheduler/rebalance.ts";
 import type { Draft } from "../../store/draft.ts";
+import { findRebalanceBlocker } from "../../volume/replicas.ts";
 import { resolveAffinityRules } from "../index/affinity-rules.ts";
 import { ClusterIndex } from "../index/cluster-index.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
@@ -50,9 +46,8 @@ export function reconcileRebalance(
   if (service.removedAt !== undefined) return noActions;
   if (status?.state === "running") return continueRebalance(service, status, context);
   const { isAutoRebalanced } = getServiceSettings(spec);
-  const isAllowed = isAutoRebalanced
-    ? getRebalanceBlockedReason(service) === undefined
-    : isOnOneNode(service, context) && isSpreadByDefault(service);
+  const isWanted = isAutoRebalanced || (isOnOneNode(service, context) && isSpreadByDefault(service));
+  const isAllowed = isWanted && findRebalanceBlocker(context.view, service) === undefined;
   if (!isAllowed || !isUnbalanced(service, context)) return noActions;
   const cooldownMs = !isAutoRebalanced && status?.state === "stopped" ? spreadRetryMs : times.rebalanceCooldownMs;
   const cooldownUntil = (status?.endedAt ?? 0) + cooldownMs;
@@ -89,7 +84,7 @@ function getLastChange(moves: readonly Move[], draft: Draft, now: Instant): Inst
 
 /** Returns the moves that a rebalance of the service would make now. */
 export function previewMoves(view: View, service: ConfiguredService, now: Instant): readonly Move[] {
-  if (getRebalanceBlockedReason(service) !== undefined) return [];
+  if (findRebalanceBlocker(view, service) !== undefined) return [];
   const tasks = getPlacedTasks(view, service.id);
   return computeMoves(service, getStayingTasks(tasks), { view, clusterIndex: new ClusterIndex(view), now });
 }
@@ -100,7 +95,7 @@ function continueRebalance(
   context: RebalanceContext,
 ): ReconcileResult {
   const { view, now } = context;
-  const reason = getRebalanceBlockedReason(service);
+  const reason = findRebalanceBlocker(view, service);
   const stopRebalance = (cause: string, actions?: readonly Action[]): ReconcileResult =>
     finishRebalance({ ...status, state: "stopped", endedAt: now, message: `stopped: ${cause}` }, actions);
   if (reason !== undefined) return stopRebalance(`the service ${reason}`);

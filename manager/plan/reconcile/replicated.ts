@@ -2,12 +2,12 @@ import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Pausable } from "../../../base/pausable.ts";
-import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isAvailable, type Task } from "../../../model/task/task.ts";
+import { pinsReplicas } from "../../volume/replicas.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
 import { findLowestUnusedSlots, groupSlotsByNumber, type Slot } from "../index/slot.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
@@ -36,7 +36,7 @@ export function* reconcileReplicated(
   );
   const remaining = replicas - cleanSlots.count;
   const slotsToKeep =
-    filledSlots.length <= remaining ? filledSlots : sortByKeepPriority(filledSlots, service).slice(0, remaining);
+    filledSlots.length <= remaining ? filledSlots : sortByKeepPriority(filledSlots, input).slice(0, remaining);
   yield;
   const kept = slotsToKeep.toSorted((left, right) => left.number - right.number);
   const usedSlotNumbers = new Set(kept.map(({ number }) => number));
@@ -151,8 +151,11 @@ function hasExitedPermanently(slot: Slot, service: ConfiguredService): boolean {
  * A service with local volumes keeps its oldest slots, even if they are not running. The slots that were added last
  * started with empty volumes, and must not take the place of a slot that is waiting for its data.
  */
-function sortByKeepPriority(slots: readonly Slot[], service: ReconcileContext["service"]): readonly Slot[] {
-  if (keepsVolumes(service.spec)) {
+function sortByKeepPriority(
+  slots: readonly Slot[],
+  { service, view }: Pick<ReconcileContext, "service" | "view">,
+): readonly Slot[] {
+  if (pinsReplicas(view, service)) {
     const compare = compareSlotsOf(service);
     return slots.toSorted((left, right) => compare(left.number, right.number));
   }

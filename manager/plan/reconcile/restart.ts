@@ -171,10 +171,10 @@ export function promote(
   const waitingTasks = steady
     .flatMap((slot) => slot.wanted)
     .filter((task) => task.desiredState === "ready" && !isTerminal(task));
-  const { service } = context;
+  const { service, view } = context;
   const possibleWriters = waitingTasks.length === 0 ? undefined : getPossibleWriters(service, tasks);
   const stopping =
-    waitingTasks.length === 0 || !waitsForAllTasks(service)
+    waitingTasks.length === 0 || !waitsForAllTasks(view, service)
       ? undefined
       : Map.groupBy(tasks.filter(isStopping), (task) => getSlotKey(service, task));
   return mergeResults(
@@ -241,7 +241,7 @@ export function buildReplacement(
   const mayBeRunning =
     loss === "evicted" ||
     isDisplaced(loss) ||
-    (loss !== "gone" && loss !== "ended" && isPinnedByVolumes(lost, service));
+    (loss !== "gone" && loss !== "ended" && isPinnedByVolumes(view, lost, service));
   const stopping = mayBeRunning ? lost.id : undefined;
   const before = isBlockedByUnkillableTask(lost, view) ? undefined : lost.startAfterTask;
   const startAfterTask = neverStarted ? before : stopping;

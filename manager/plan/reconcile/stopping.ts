@@ -2,9 +2,9 @@ import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, mayBeRunning, type Task } from "../../../model/task/task.ts";
+import { getReplicaOrder } from "../../volume/single-writer.ts";
 import { getReplacementTime } from "./down-node.ts";
 import { getAbandonTime } from "./evacuation.ts";
 
@@ -20,9 +20,10 @@ interface ServiceContext {
 }
 
 /** Whether the service's new tasks wait for all stopping tasks in their slot. */
-export function waitsForAllTasks({ spec, updateStatus }: ConfiguredService): boolean {
+export function waitsForAllTasks(view: View, service: ConfiguredService): boolean {
+  const { spec, updateStatus } = service;
   const isRollback = updateStatus?.state === "rollback_started" || updateStatus?.state === "rollback_paused";
-  return getUpdateOrder(spec, isRollback ? spec.RollbackConfig : spec.UpdateConfig) !== "start-first";
+  return getReplicaOrder(view, service, isRollback ? spec.RollbackConfig : spec.UpdateConfig) !== "start-first";
 }
 
 /** Whether the task was asked to stop and its termination has not been reported. */
@@ -41,7 +42,9 @@ export function getPresumedStopTime(task: Task, { service, view }: ServiceContex
   if (node.id === homeId) return never;
   if (node.status.state !== "down") {
     if (homeId !== undefined) return never;
-    return isUnkillable(task) ? 0 : Math.min(getPresumedKillFailureTime(task), getAbandonTime(task, node, service));
+    return isUnkillable(task)
+      ? 0
+      : Math.min(getPresumedKillFailureTime(task), getAbandonTime(task, node, service, view));
   }
   // Do not wait if the down node is drained, because the user does not expect that node to return. Also never wait
   // indefinitely, because `skein.on-lost=keep` applies only to tasks that should still be running.

@@ -2,7 +2,6 @@ import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum, getMinimum, omit } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
-import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
 import { getStableAt } from "../../../model/service/crash-loop.ts";
@@ -25,6 +24,7 @@ import {
   type Task,
   type TaskRestart,
 } from "../../../model/task/task.ts";
+import { getReplicaOrder } from "../../volume/single-writer.ts";
 import type { Slot } from "../index/slot.ts";
 import {
   type Action,
@@ -40,6 +40,7 @@ import type { DisruptionBudget } from "./disruption-budget.ts";
 import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
 import { findKeptReplica } from "./last-replica.ts";
 import { findLateCrash } from "./late-crash.ts";
+import type { ReconcileContext } from "./loss.ts";
 import { isCompletedOneShot } from "./one-shot.ts";
 import { isOutdated } from "./outdated.ts";
 import { wasRetried } from "./start-retry.ts";
@@ -84,7 +85,7 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   const crashed = findLateCrash(input.slots, input);
   if (crashed !== undefined && service.updateStatus !== undefined) {
     const status = omit(service.updateStatus, ["completedAt"]);
-    return { actions: [handleFailure(service, status, getUpdateConfig(service, status), crashed)], wakeAt: never };
+    return { actions: [handleFailure(service, status, getUpdateConfig(input, status), crashed)], wakeAt: never };
   }
   const dirty = sortForUpdate(
     steady.filter((slot) => needsUpdate(slot, input)),
@@ -122,7 +123,7 @@ function advanceUpdate(
   const [waiting] = dirty.length === 0 ? unreachable : [];
   const message = waiting === undefined ? "update in progress" : describeClosedPorts(waiting.closed);
   const status = currentStatus ?? { state: "updating", startedAt: now, message };
-  const config = getUpdateConfig(service, status);
+  const config = getUpdateConfig(input, status);
   const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status));
   const kept = findKeptReplica(input, config, { dirty, free });
   const failure = findFailure(config, input, { dirty, status, keepsReplica: kept !== undefined });
@@ -229,7 +230,7 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
     ];
   }
   const surplusTasks = findSurplusTasks(upToDateTasks, survivor);
-  const config = getUpdateConfig(service, service.updateStatus);
+  const config = getUpdateConfig({ service, view }, service.updateStatus);
   const mayStop = (task: Task): boolean => {
     if (canTakeOver(survivor, task)) return true;
     // Check the successor's desired state rather than the update order, because the order may have changed since the
@@ -479,8 +480,11 @@ function getRollbackReason({ message }: UpdateStatus): string {
 
 export const rolledBack = "update rolled back";
 
-function getUpdateConfig(service: ConfiguredService, status: UpdateStatus | undefined): UpdateConfig {
+function getUpdateConfig(
+  { service, view }: Pick<ReconcileContext, "service" | "view">,
+  status: UpdateStatus | undefined,
+): UpdateConfig {
   const rollback = status?.state === "rollback_started" || status?.state === "rollback_paused";
   const config = (rollback ? service.spec.RollbackConfig : service.spec.UpdateConfig) ?? {};
-  return { ...config, Order: getUpdateOrder(service.spec, config) };
+  return { ...config, Order: getReplicaOrder(view, service, config) };
 }

@@ -4,6 +4,7 @@ import type { Draft } from "../draft.ts";
 import { recordRepositories } from "./backup-target.ts";
 import type { StateMigration } from "./migration.ts";
 import { keepOpenRoutes } from "./open-routes.ts";
+import { migrateReplicas } from "./replicas.ts";
 import { recordOlderRoutePorts } from "./route-ports.ts";
 import { releaseReusedAddresses } from "./task-addresses.ts";
 
@@ -13,6 +14,7 @@ const migrations: readonly StateMigration[] = [
   releaseReusedAddresses,
   recordOlderRoutePorts,
   keepOpenRoutes,
+  migrateReplicas,
 ];
 
 /** Completes the migration of a format 1 state. Does nothing if a leader has already completed it. */

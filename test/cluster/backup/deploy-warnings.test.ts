@@ -1,6 +1,6 @@
 import { generateX25519Identity } from "age-encryption";
 import { expect, test } from "vitest";
-import { type TestCluster, until } from "../harness/cluster.ts";
+import type { TestCluster } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
 let cluster: TestCluster;
@@ -8,11 +8,8 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-test("warns about a bind mount in the response, and about the image's anonymous volume in the task's status", async () => {
-  const { request, engine } = await cluster.start("m1");
-  const inspect = engine.inspect.bind(engine);
-  const mounts = [{ type: "volume", volume: "a".repeat(64), source: "/v", target: "/data/db", isWritable: true }];
-  engine.inspect = (id) => inspect(id).then((status) => status && { ...status, mounts });
+test("warns about a bind mount in the response", async () => {
+  const { request } = await cluster.start("m1");
   await request("POST", "/swarm/init", {});
   const target = { Name: "nas", URL: "/nas", Key: await generateX25519Identity(), SkipCheck: true };
   expect((await request("POST", "/skein/v1/backups/targets", target)).status).toBe(200);
@@ -26,9 +23,4 @@ test("warns about a bind mount in the response, and about the image's anonymous 
     TaskTemplate: { ContainerSpec: { Image: "busybox", Mounts } },
   });
   expect(created.body.Warnings).toContainEqual(expect.stringContaining("bind mount /uploads"));
-  const task = await until("the task to run", async () => {
-    const [first] = (await request("GET", "/tasks")).body;
-    return first?.Status.State === "running" && first;
-  });
-  expect(task.Status.VolumeWarning).toContain("anonymous volume at /data/db");
 });

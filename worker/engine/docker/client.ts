@@ -1,6 +1,8 @@
 import { EngineError, type EngineFailure, isEngineError } from "../../../base/docker/error.ts";
 import { DockerHttp, type IdleTimeouts, toUnavailableError } from "../../../base/io/docker-client.ts";
+import { isAnonymousVolumeName } from "../../../model/cluster/volume.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
+import { isHostPath } from "../../../model/volume/data-mount.ts";
 import type { ContainerStatus } from "../../container.ts";
 import { findDiscardedLimit, findUnsupportedField } from "../container/api-requirements.ts";
 import { buildEndpointSettings, createBody } from "../container/create-body.ts";
@@ -37,11 +39,12 @@ import {
   type EventResponse,
   type InfoResponse,
   type InspectResponse,
-  isMountedReadOnly,
   type ListResponse,
+  listMountsOf,
   type NetworkResponse,
   toContainerEvent,
   toContainerListing,
+  toContainerMount,
   toContainerStatus,
   toEngineInfo,
   type VolumeResponse,
@@ -62,7 +65,7 @@ export class DockerEngine implements Engine {
     this.#http = new DockerHttp(socketPath, silenceMax);
     this.#socketPath = socketPath;
     this.#logRotation = new LogRotation(this.#http);
-    this.volumeStore = new DockerVolumeStore(this.#http, async () => (await this.info()).volumeStoreId ?? "");
+    this.volumeStore = new DockerVolumeStore(this.#http, () => this.info());
   }
 
   async ping(): Promise<void> {
@@ -112,6 +115,11 @@ export class DockerEngine implements Engine {
   async imageId(image: string): Promise<string | undefined> {
     const found = await ignoreError("absent", this.#http.call({ path: `/images/${image}/json` }));
     return (found as { readonly Id: string } | undefined)?.Id;
+  }
+
+  async imageVolumes(image: string): Promise<readonly string[]> {
+    const { Config } = (await this.#http.call({ path: `/images/${image}/json` })) as ImageInspection;
+    return Object.keys(Config?.Volumes ?? {});
   }
 
   async registryDigest(image: string): Promise<string | undefined> {
@@ -188,7 +196,12 @@ export class DockerEngine implements Engine {
   }
 
   async remove(containerId: string): Promise<void> {
-    const query = { v: "1", force: "1" };
+    // The engine deletes all anonymous volumes of a container, or none.
+    const tracked = await this.volumeStore.listTrackedVolumes();
+    const mounts = tracked.length === 0 ? [] : ((await this.inspect(containerId))?.mounts ?? []);
+    const anonymous = mounts.flatMap(({ volume = "" }) => (isAnonymousVolumeName(volume) ? volume : []));
+    const keepsAny = anonymous.some((name) => tracked.includes(name));
+    const query = { v: keepsAny ? "0" : "1", force: "1" };
     await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/containers/${containerId}`, query }));
   }
 
@@ -224,6 +237,15 @@ export class DockerEngine implements Engine {
     const query = { all: "1", filters: JSON.stringify({ label: [label] }) };
     const response = (await this.#http.call({ path: "/containers/json", query })) as readonly ListResponse[];
     return response.map(toContainerListing);
+  }
+
+  async listRunning(): ReturnType<Engine["listRunning"]> {
+    const response = (await this.#http.call({ path: "/containers/json" })) as readonly ListResponse[];
+    return response.map((container) => ({
+      ...toContainerListing(container),
+      name: getName(container),
+      mounts: (container.Mounts ?? []).map(toContainerMount),
+    }));
   }
 
   events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
@@ -277,11 +299,15 @@ export class DockerEngine implements Engine {
   }
 
   async volume(name: string): Promise<EngineVolume | undefined> {
-    const found = await ignoreError("absent", this.#http.call({ path: `/volumes/${encodeURIComponent(name)}` }));
+    const found = await ignoreError("absent", this.volumeStore.inspect(name));
     if (found === undefined) return undefined;
     const { Driver, Options, Mountpoint, Labels } = found as VolumeResponse;
-    const query = { all: "1", filters: JSON.stringify({ volume: [name] }) };
-    const users = (await this.#http.call({ path: "/containers/json", query })) as readonly ListResponse[];
+    // The engine's filter does not match the source of a bind mount.
+    const query = { all: "1", filters: JSON.stringify(isHostPath(name) ? {} : { volume: [name] }) };
+    const containers = (await this.#http.call({ path: "/containers/json", query })) as readonly ListResponse[];
+    const users = containers.filter((user) => !isHostPath(name) || listMountsOf(user, name).length > 0);
+    const isReadOnly = (user: ListResponse): boolean =>
+      listMountsOf(user, name).length > 0 && listMountsOf(user, name).every(({ RW }) => !RW);
     return {
       driver: Driver,
       options: Options ?? {},
@@ -289,13 +315,15 @@ export class DockerEngine implements Engine {
       directory: Mountpoint,
       users: users.map((user) => ({
         ...toContainerListing(user),
-        name: (user.Names?.[0] ?? user.Id).replace("/", ""),
-        ...(isMountedReadOnly(user, name) && { isReadOnly: true as const }),
+        name: getName(user),
+        ...(isReadOnly(user) && { isReadOnly: true as const }),
       })),
     };
   }
 
   async createVolume(name: string, labels: EngineVolume["labels"]): Promise<void> {
+    if (isHostPath(name) || isAnonymousVolumeName(name)) await this.volumeStore.track(name, labels);
+    if (isHostPath(name)) return;
     await this.#http.call({
       method: "POST",
       path: "/volumes/create",
@@ -304,7 +332,9 @@ export class DockerEngine implements Engine {
   }
 
   async removeVolume(name: string): Promise<void> {
-    await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/volumes/${encodeURIComponent(name)}` }));
+    if (!isHostPath(name))
+      await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/volumes/${encodeURIComponent(name)}` }));
+    await this.volumeStore.untrack(name);
   }
 
   async networks(label: string): Promise<readonly NetworkListing[]> {
@@ -329,6 +359,10 @@ export class DockerEngine implements Engine {
     this.#closed.abort();
     this.#http.close();
   }
+}
+
+function getName({ Names, Id }: ListResponse): string {
+  return (Names?.[0] ?? Id).replace("/", "");
 }
 
 async function* parseEvents(response: AsyncIterable<Buffer>): AsyncIterable<ContainerEvent> {

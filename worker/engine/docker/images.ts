@@ -35,6 +35,7 @@ export async function pullImage(http: DockerHttp, image: string, request: PullRe
 }
 
 export interface ImageInspection {
+  readonly Config?: { readonly Volumes?: Readonly<Record<string, unknown>> | null } | null;
   readonly RepoTags?: readonly string[] | null;
   readonly RepoDigests?: readonly string[] | null;
   readonly Descriptor?: { readonly annotations?: Readonly<Record<string, string>> };

@@ -1,6 +1,7 @@
 import { type RegistryInfo, toRegistrySettings } from "../../../model/registry/settings.ts";
 import type { GenericResource } from "../../../model/service/spec.ts";
 import type { LimitName } from "../../../model/service/unsupported-limits.ts";
+import { normalizePath } from "../../../model/volume/data-mount.ts";
 import type { ContainerMount, ContainerNetwork, ContainerState, ContainerStatus, Health } from "../../container.ts";
 import type { ContainerEvent, ContainerListing, EngineInfo } from "../engine.ts";
 
@@ -80,7 +81,7 @@ export interface ListResponse {
    */
   readonly Status: string;
   readonly Labels: Readonly<Record<string, string>> | null;
-  readonly Mounts?: readonly { readonly Name?: string; readonly RW: boolean }[] | null;
+  readonly Mounts?: readonly MountResponse[] | null;
 }
 
 export interface VolumeResponse {
@@ -157,7 +158,7 @@ export function toContainerStatus(response: InspectResponse): ContainerStatus {
   };
 }
 
-function toContainerMount({ Type, Name, Source, Destination, RW }: MountResponse): ContainerMount {
+export function toContainerMount({ Type, Name, Source, Destination, RW }: MountResponse): ContainerMount {
   return { type: Type, ...(Name && { volume: Name }), source: Source, target: Destination, isWritable: RW };
 }
 
@@ -173,9 +174,9 @@ function isUnhealthyFromPause({ Config, State: { Running, Health } }: InspectRes
 
 const defaultHealthRetries = 3;
 
-export function isMountedReadOnly({ Mounts }: ListResponse, volume: string): boolean {
-  const mounts = (Mounts ?? []).filter(({ Name }) => Name === volume);
-  return mounts.length > 0 && mounts.every(({ RW }) => !RW);
+/** Returns the container's mounts of a volume or a host path. */
+export function listMountsOf({ Mounts }: ListResponse, name: string): readonly MountResponse[] {
+  return (Mounts ?? []).filter(({ Name, Source }) => (Name || normalizePath(Source)) === name);
 }
 
 function toContainerNetwork({ HostConfig, NetworkSettings }: InspectResponse): ContainerNetwork | undefined {

@@ -5,12 +5,12 @@ import { expect, test } from "vitest";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { computeStoreId, DockerVolumeStore } from "./volume-store.ts";
 
-async function readReport(Volumes) {
+async function readReport(Volumes, root = "/absent") {
   const http = {
     call: async ({ path }: { readonly path: string }) => (path === "/volumes" ? { Volumes } : []),
     open: async () => new PassThrough(),
   } as unknown as DockerHttp; // The store uses only these two methods.
-  const reports = new DockerVolumeStore(http, async () => "store").watch(new AbortController().signal);
+  const reports = new DockerVolumeStore(http, async () => ({ directory: root })).watch(new AbortController().signal);
   const iterator = reports[Symbol.asyncIterator]();
   const { value } = await iterator.next();
   await iterator.return?.();
@@ -73,7 +73,7 @@ test("keeps the IDs of an earlier version, and the count, when the data director
     await readReport([locate(disk, "plain"), locate(disk, "copied")]),
   ];
   const openStore = (disk: string) =>
-    new DockerVolumeStore({ call: async () => locate(disk, "copied") }, async () => "store");
+    new DockerVolumeStore({ call: async () => locate(disk, "copied") }, async () => ({ directory: root }));
   for (const name of ["plain", "copied"]) mkdirSync(`${locate("small", name).Mountpoint}/base`, { recursive: true });
   const count = { name: "copied", decidedAt: 1, number: 2, at: 3 };
   await openStore("small").writeRefreshCount(count);
@@ -90,7 +90,7 @@ test("keeps the IDs of an earlier version, and the count, when the data director
 test("finds a volume with the directory ID that it reports", async () => {
   const volume = { Name: "data", Driver: "local", Mountpoint: `${import.meta.dirname}/_data` };
   const [{ directoryId }] = await readReport([volume]);
-  const store = new DockerVolumeStore({ call: async () => volume }, async () => "store");
+  const store = new DockerVolumeStore({ call: async () => volume }, async () => ({ directory: root }));
   expect(directoryId).toBeDefined();
   expect(await store.find("data")).toEqual({ directoryId });
 });

@@ -5,6 +5,7 @@ import { omit } from "../../../base/collections.ts";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
 import {
   isAnonymousVolumeName,
   type ReportedVolume,
@@ -13,23 +14,28 @@ import {
 } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/service/mount-kind.ts";
+import { isHostPath } from "../../../model/volume/data-mount.ts";
 import { isVolumeMark, type VolumeMark } from "../../../model/volume/mark.ts";
 import { recreatedForLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
-import type { StoredMetadata, VolumeStore } from "../engine.ts";
+import type { EngineInfo, StoredMetadata, VolumeStore } from "../engine.ts";
 import { getDataDirectory, inspectContent, type VolumeLocation } from "../volumes/directory.ts";
+import { type HostPathKind, inspectHostPath } from "../volumes/host-path.ts";
 import { readIdentity, saveIdentity, saveRefreshCount } from "../volumes/identity.ts";
 import { listMountPoints } from "../volumes/mount-point.ts";
 import { inspectDisk, recordDisk } from "../volumes/own-disk.ts";
+import { TrackedData, type TrackedEntry } from "../volumes/tracked-data.ts";
 import { parseJsonLines } from "./json-lines.ts";
 import type { EventResponse, VolumeResponse } from "./responses.ts";
 
-interface ListedVolume extends VolumeResponse {
+export interface ListedVolume extends VolumeResponse {
   readonly Name: string;
+  /** Set for a host path. */
+  readonly pathKind?: HostPathKind;
 }
 
 interface RunningContainer {
-  readonly Mounts?: readonly { readonly Name?: string }[] | null;
+  readonly Mounts?: readonly { readonly Name?: string; readonly Source: string }[] | null;
 }
 
 /** Engines drop events during bursts, so the volumes are also listed at this interval. */
@@ -44,20 +50,42 @@ const emptyCheckIntervalMs = 3_000;
  */
 export class DockerVolumeStore implements VolumeStore {
   readonly #http: Pick<DockerHttp, "call" | "open">;
-  readonly #id: () => Promise<string>;
+  readonly #getInfo: () => Promise<EngineInfo>;
+  readonly #tracked: TrackedData;
   /** The directory of each local volume, from the most recent volume listing. */
   #directories: ReadonlyMap<string, string | undefined> = new Map();
   readonly #watchers = new Set<VolumeEvents>();
   /** Serializes the writes of marks and identities. */
   #lastWrite: Promise<unknown> = Promise.resolve();
 
-  constructor(http: Pick<DockerHttp, "call" | "open">, id: () => Promise<string>) {
+  constructor(http: Pick<DockerHttp, "call" | "open">, getInfo: () => Promise<EngineInfo>) {
     this.#http = http;
-    this.#id = id;
+    this.#getInfo = getInfo;
+    this.#tracked = new TrackedData(async () => {
+      const { directory, rootDirectory = directory } = await getInfo();
+      return join(rootDirectory, "skein-data");
+    });
   }
 
-  id(): Promise<string> {
-    return this.#id();
+  async id(): Promise<string> {
+    return (await this.#getInfo()).volumeStoreId ?? "";
+  }
+
+  async track(name: string, labels: Labels): Promise<void> {
+    // The files may have changed since the last task, even if the name was tracked before.
+    await this.#tracked.add(name, labels);
+    this.recheck(name);
+  }
+
+  async untrack(name: string): Promise<void> {
+    if (!isHostPath(name) && !isAnonymousVolumeName(name)) return;
+    await this.#tracked.remove(name);
+    this.recheck(name);
+  }
+
+  /** Returns the tracked volumes that the engine has named. */
+  async listTrackedVolumes(): Promise<readonly string[]> {
+    return (await this.#tracked.list()).map(({ name }) => name).filter(isAnonymousVolumeName);
   }
 
   async *watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]> {
@@ -83,6 +111,7 @@ export class DockerVolumeStore implements VolumeStore {
             listedVolumes.filter((volume) => !polledVolumes.has(volume)).map(({ Name }) => Name),
           );
           listedVolumes = await this.#list();
+          changes.listedNames = new Set(listedVolumes.map(({ Name }) => Name));
           polledVolumes = new Set(
             listedVolumes.filter(({ Name }) => isDue || !volumesWithFiles.has(Name) || changed.volumes.has(Name)),
           );
@@ -123,7 +152,7 @@ export class DockerVolumeStore implements VolumeStore {
 
   async find(name: string): Promise<StoredMetadata | undefined> {
     try {
-      return await readMetadata(await this.#inspect(name));
+      return await readMetadata(await this.inspect(name));
     } catch (error) {
       if (isEngineError(error, "absent")) return undefined;
       throw error;
@@ -131,14 +160,14 @@ export class DockerVolumeStore implements VolumeStore {
   }
 
   async writeMark(name: string, mark: VolumeMark): Promise<void> {
-    await this.#write(await this.#inspect(name), (directory) =>
+    await this.#write(await this.inspect(name), (directory) =>
       replaceFile(join(directory, markFile), JSON.stringify(mark)),
     );
     this.recheck(name);
   }
 
   async writeRefreshCount(count: RefreshCount): Promise<void> {
-    await this.#write(await this.#inspect(count.name), (directory) => saveRefreshCount(directory, count));
+    await this.#write(await this.inspect(count.name), (directory) => saveRefreshCount(directory, count));
   }
 
   /** Volumes that are empty or temporary are left alone, because the engine may be about to delete their directory. */
@@ -161,7 +190,14 @@ export class DockerVolumeStore implements VolumeStore {
     for (const watcher of this.#watchers) watcher.addVolume(name);
   }
 
-  async #inspect(name: string): Promise<ListedVolume> {
+  /** Throws "absent" if there is no such volume or tracked host path. */
+  async inspect(name: string): Promise<ListedVolume> {
+    if (isHostPath(name)) {
+      const entry = await this.#tracked.find(name);
+      const volume = entry && (await describeHostPath(entry));
+      if (volume === undefined) throw new EngineError("absent", `no such host path: ${name}`);
+      return volume;
+    }
     return (await this.#http.call({ path: `/volumes/${encodeURIComponent(name)}` })) as ListedVolume;
   }
 
@@ -177,15 +213,43 @@ export class DockerVolumeStore implements VolumeStore {
 
   async #list(): Promise<readonly ListedVolume[]> {
     const { Volumes } = (await this.#http.call({ path: "/volumes" })) as { Volumes: readonly ListedVolume[] | null };
-    const namedVolumes = (Volumes ?? []).filter(({ Name }) => !isAnonymousVolumeName(Name));
+    const tracked = await this.#tracked.list();
+    const namedVolumes = (Volumes ?? []).flatMap((volume) => {
+      if (!isAnonymousVolumeName(volume.Name)) return volume;
+      const entry = tracked.find(({ name }) => name === volume.Name);
+      return entry === undefined ? [] : { ...volume, Labels: { ...volume.Labels, ...entry.labels } };
+    });
+    for (const entry of tracked.filter(({ name }) => isHostPath(name))) {
+      const volume = await describeHostPath(entry);
+      if (volume !== undefined) namedVolumes.push(volume);
+    }
     this.#directories = new Map(namedVolumes.map((volume) => [volume.Name, getDataDirectory(toLocation(volume))]));
     return namedVolumes;
   }
 
   async #listMountedVolumes(): Promise<ReadonlySet<string | undefined>> {
     const runningContainers = (await this.#http.call({ path: "/containers/json" })) as readonly RunningContainer[];
-    return new Set(runningContainers.flatMap(({ Mounts }) => (Mounts ?? []).map(({ Name }) => Name)));
+    return new Set(runningContainers.flatMap(({ Mounts }) => (Mounts ?? []).map(({ Name, Source }) => Name || Source)));
   }
+}
+
+/**
+ * Describes a host path as the volume that would bind it. Returns undefined if the path is gone, unless only its disk is
+ * not mounted.
+ */
+async function describeHostPath({ name, labels, directory }: TrackedEntry): Promise<ListedVolume | undefined> {
+  const pathKind = await inspectHostPath(name);
+  const Options = { type: pathKind === "shared" ? "nfs" : "none", o: "bind", device: name };
+  const volume = {
+    Name: name,
+    Driver: "local",
+    Options,
+    Labels: labels,
+    Mountpoint: join(directory, "_data"),
+    pathKind,
+  };
+  const isGone = pathKind === "missing" && (await inspectDisk(toLocation(volume)))?.kind !== "unmounted";
+  return isGone ? undefined : volume;
 }
 
 const reportedContent = {
@@ -224,6 +288,8 @@ async function inspectVolumes(volumes: Set<ListedVolume>): Promise<ReadonlyMap<L
 
 /** Collects the engine's events between two checks. */
 class VolumeEvents {
+  /** The listed volumes. Events of other anonymous volumes are frequent, and irrelevant. */
+  listedNames: ReadonlySet<string> = new Set();
   #volumes = new Set<string>();
   #hasContainerEvents = false;
   #failure: EngineError | undefined;
@@ -277,7 +343,8 @@ class VolumeEvents {
   async #read(stream: AsyncIterable<Buffer>): Promise<void> {
     for await (const line of parseJsonLines(stream)) {
       const { Type, Action, Actor } = line as EventResponse;
-      if (Type === "volume" && !isAnonymousVolumeName(Actor.ID)) this.#volumes.add(Actor.ID);
+      if (Type === "volume" && (!isAnonymousVolumeName(Actor.ID) || this.listedNames.has(Actor.ID)))
+        this.#volumes.add(Actor.ID);
       if (Type === "container" && (Action === "start" || Action === "die")) this.#hasContainerEvents = true;
       this.#onEvent();
     }
@@ -313,7 +380,10 @@ async function identifyStore(directory: string): Promise<readonly (number | unde
   return [stats?.ino, stats?.birthtimeMs];
 }
 
-function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content: VolumeContent): ReportedVolume {
+function convertVolume(
+  { Name, Driver, Options, Labels, pathKind }: ListedVolume,
+  content: VolumeContent,
+): ReportedVolume {
   const stack = Labels?.[stackLabel];
   const isLocal = isLocalVolume(Driver, Options ?? {});
   return {
@@ -321,6 +391,7 @@ function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content:
     content: isLocal ? content : "remote",
     ...(stack !== undefined && { stack }),
     ...(Labels?.[stagingLabel] !== undefined && { isStaging: true }),
+    ...(pathKind === "file" && { isFile: true }),
   };
 }
 

@@ -36,6 +36,11 @@ export class MemoryVolumeStore implements VolumeStore {
     this.#changed = Promise.withResolvers();
   }
 
+  /** Every host path has data, unless a test has set its content. */
+  async track(name: string): Promise<void> {
+    if (!this.has(name)) this.set(name, "data");
+  }
+
   has(name: string): boolean {
     return this.#contents.has(name);
   }

@@ -78,6 +78,10 @@ export class MemoryEngine implements Engine {
   readonly busy = new Set<string>();
   /** Makes every call time out, while the event streams stay open. */
   hangs = false;
+  /** The paths that each image declares with `VOLUME`. */
+  readonly declaredVolumes = new Map<string, readonly string[]>();
+  /** Running containers that Skein does not manage. */
+  foreignContainers: Awaited<ReturnType<Engine["listRunning"]>> = [];
   /** The mount point of every volume. */
   volumeDirectory = "/absent";
   /** If set, volumes are real directories below this directory, in the layout that Docker uses. */
@@ -427,6 +431,17 @@ export class MemoryEngine implements Engine {
       .slice(Math.max(0, before.length - count))
       .filter((line) => parseTimestampNanos(line.timestamp) >= since);
     for await (const line of after) if (isRequested(line)) yield line;
+  }
+
+  async imageVolumes(image: string): Promise<readonly string[]> {
+    return this.declaredVolumes.get(image.split("@")[0] ?? "") ?? [];
+  }
+
+  async listRunning(): ReturnType<Engine["listRunning"]> {
+    const running = [...this.#containers.values()]
+      .map(({ status }) => status)
+      .filter(({ state }) => state === "running");
+    return [...running, ...this.foreignContainers];
   }
 
   async volume(name: string): Promise<EngineVolume | undefined> {

@@ -16,6 +16,7 @@ import { formatHostsFile, needsHostsFile } from "../../engine/container/hosts-fi
 import type { Engine, FileOwner } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { buildContainerLabels, getContainerName, label } from "../../naming.ts";
+import { listHostPaths, withAnonymousVolumes } from "../../replica-data.ts";
 import { expandTaskSpec } from "../../secret-env.ts";
 import { findPublishedTasksWithoutOverlay } from "../../task-endpoints.ts";
 import { findUsedPorts } from "../host/used-ports.ts";
@@ -23,6 +24,7 @@ import { ImageManager, type ImageSourceFactory, type PullStatus } from "../image
 import type { Log } from "../log.ts";
 import { NetworkManager } from "../network/manager.ts";
 import { VolumeManager } from "../volumes/manager.ts";
+import { WriterGuard } from "../volumes/writers.ts";
 import { hasSecretsAndConfigs, type TaskFileDirectories, TaskFiles } from "./task-files.ts";
 import { toContainerStatus } from "./task-record.ts";
 
@@ -58,6 +60,7 @@ export class ContainerActions {
   readonly networks: NetworkManager;
   readonly taskFiles: TaskFiles;
   readonly volumes: VolumeManager;
+  readonly writers: WriterGuard;
   /**
    * The tasks whose containers are known to be connected to the gateway network. This set is not persisted, so the
    * engine is queried again after a restart.
@@ -72,6 +75,7 @@ export class ContainerActions {
     this.networks = new NetworkManager(options.engine);
     this.taskFiles = new TaskFiles(options.directories);
     this.volumes = new VolumeManager(options.engine, options.log);
+    this.writers = new WriterGuard(options.engine, () => options.assignments());
   }
 
   /** Pulls the task's image and waits for its secrets and configs. Both can take minutes on a slow link. */
@@ -104,7 +108,10 @@ export class ContainerActions {
         task: task.id,
         reason: `the kernel cannot enforce Resources.${field}`,
       });
-    const plan = await this.#addHostsFile(await this.#plan(task, remappedRoot), task.id, remappedRoot);
+    const bare = await this.#addHostsFile(await this.#plan(task, remappedRoot), task.id, remappedRoot);
+    const imageTargets =
+      task.data?.anonymousVolumes === undefined ? [] : await engine.imageVolumes(bare.spec.ContainerSpec.Image);
+    const plan = { ...bare, spec: withAnonymousVolumes(bare.spec, task, imageTargets) };
     const { hostname } = await this.#options.describe();
     const mountBeingRestored = plan.spec.ContainerSpec.Mounts?.find(({ Source = "" }) =>
       this.#options.isRestoringVolume(Source),
@@ -118,6 +125,7 @@ export class ContainerActions {
         this.#createOrFindContainer(labeledPlan, task, waitSignal),
       );
       const { id } = container;
+      await this.volumes.track(listHostPaths(plan.spec, task), task);
       if (plan.networking.gateway === undefined) this.#tasksOnGatewayNetwork.add(task.id);
       await this.#completeFiles(plan, task.id, id);
       for (const attachment of plan.networking.attachments.slice(1)) await this.#connect(id, attachment);

@@ -1,14 +1,15 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { backoffDelay, withJitter } from "../../../base/backoff.ts";
 import { type Clock, type MonotonicTime, never, type Random } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage, precondition, SkeinError } from "../../../base/error.ts";
 import type { TaskId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
-import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { mountsData } from "../../../model/service/mount-kind.ts";
 import type { TaskItem, TaskReport } from "../../../model/task/assignment.ts";
 import { taskStates } from "../../../model/task/task.ts";
+import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
@@ -30,6 +31,7 @@ import { buildPullReport } from "../images/report.ts";
 import type { Log } from "../log.ts";
 import type { DataPlaneSync } from "../network/data-plane-sync.ts";
 import { VolumeInUseError } from "../volumes/manager.ts";
+import { OtherWriterError } from "../volumes/writers.ts";
 import type { ContainerActions } from "./actions.ts";
 import { CheckRunner, type CheckRunnerOptions } from "./check-runner.ts";
 import { findClosedPorts, type OpenPortLister, waitUntilListening } from "./listening.ts";
@@ -282,6 +284,7 @@ export class Executor {
     if (action.do === "eraseSecrets") return this.#options.actions.taskFiles.eraseSecrets(record.id);
     if (action.do === "listen") return await this.#waitForPorts(record, action.ports, signal);
     if (action.do === "check") return await this.#checkRoutePorts(record, action.ports);
+    if (action.do === "track") return await this.#track(record, action.names);
     if (action.do === "probe") return await this.#probeHealth(record, signal);
     if (action.do === "resume") await this.#options.beforeResume(record.item(), signal);
     // Wait outside the semaphore, so that other containers can stop in the meantime.
@@ -323,6 +326,11 @@ export class Executor {
     } catch (error) {
       if (!signal.aborted) throw error;
     }
+  }
+
+  async #track(record: TaskRecord, names: readonly string[]): Promise<void> {
+    await this.#options.actions.volumes.track(names, record.item());
+    record.update({ trackedData: [...(record.context.trackedData ?? []), ...names] });
   }
 
   async #probeHealth(record: TaskRecord, signal: AbortSignal): Promise<void> {
@@ -386,7 +394,7 @@ export class Executor {
   }
 
   async #start(record: TaskRecord, signal: AbortSignal): Promise<void> {
-    const { engine, runtime } = this.#options;
+    const { engine, runtime, actions } = this.#options;
     const task = record.item();
     const isAwaited = (other: TaskRecord): boolean =>
       other.context.report?.restartedAt !== undefined && mustWaitForRestarted(task, other.item());
@@ -394,8 +402,17 @@ export class Executor {
       throw new EngineError("away", "a container that was restarted without a leader is still stopping");
     const start = (timeout: AbortSignal): Promise<void> =>
       engine.start(record.requireContainer(), AbortSignal.any([signal, timeout]));
-    await record.expectEvent("start", runtime.watchStart(start, canAbandonStart(task)));
+    await actions.writers.run(task, record.requireContainer(), signal, () => {
+      this.#reportWait(record, undefined);
+      return record.expectEvent("start", runtime.watchStart(start, canAbandonStart(task)));
+    });
     await record.refresh();
+  }
+
+  /** Shows why a starting task waits, or that the wait is over. */
+  #reportWait({ context: { report } }: TaskRecord, error: string | undefined): void {
+    if (report?.state === "starting" && report.error !== error)
+      this.report({ ...omit(report, ["error"]), ...(error !== undefined && { error }) });
   }
 
   async #restart(record: TaskRecord, signal: AbortSignal): Promise<void> {
@@ -446,7 +463,8 @@ export class Executor {
   #requireUnusedVolumes(record: TaskRecord): void {
     const task = record.item();
     const isRival = (other: TaskRecord): boolean => isSameReplica(task, other.item());
-    if (hasNodeVolumes(task.spec) && this.#hasOtherActiveTask(record, isRival))
+    const hasData = hasDataMounts(task) || record.context.report?.keptVolumes !== undefined;
+    if (hasData && this.#hasOtherActiveTask(record, isRival))
       throw precondition("another task of the same replica is using its volumes");
   }
 
@@ -479,6 +497,7 @@ export class Executor {
     if (error instanceof VolumeInUseError) return record.update({ awaitsVolume: true });
     const now = clock.monotonic();
     const reason = getErrorMessage(error);
+    if (error instanceof OtherWriterError) this.#reportWait(record, reason);
     const isResumeRefused = action.do === "resume" && !isEngineError(error, "away");
     if (isResumeRefused && this.#buildContext(record).hasLeader) {
       // A task that has to stop is reported as shut down instead.
@@ -521,7 +540,7 @@ export class Executor {
 
   /** Returns true if the failed action should be retried, and false if the task should fail. */
   #isRetryable(record: TaskRecord, action: EngineAction, error: unknown, now: number): boolean {
-    if (isEngineError(error, "away") || ["signal", "remove", "eraseSecrets"].includes(action.do)) return true;
+    if (isEngineError(error, "away") || ["signal", "remove", "eraseSecrets", "track"].includes(action.do)) return true;
     if (action.do !== "create") return false;
     // An old network with the same name must be replaced, but the containers on that network are still stopping. Keep
     // retrying. The retry timeout starts only after the stop grace period of those containers has expired.
@@ -549,8 +568,10 @@ export class Executor {
  * The engine may still complete an abandoned start, so the task must be safe to run briefly alongside its replacement.
  * Mounting a volume can also take minutes without being a fault.
  */
-function canAbandonStart({ localRestart, spec }: TaskItem): boolean {
-  const mountsVolume = spec.ContainerSpec.Mounts?.some(({ Type, Source }) => Type === "volume" && Source) === true;
+function canAbandonStart({ localRestart, spec, data }: TaskItem): boolean {
+  const mountsVolume =
+    spec.ContainerSpec.Mounts?.some(({ Type, Source }) => Type === "volume" && Source) === true ||
+    (data?.anonymousVolumes?.length ?? 0) > 0;
   return localRestart !== undefined && localRestart.blockedBy === undefined && !mountsData(spec) && !mountsVolume;
 }
 

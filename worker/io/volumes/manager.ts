@@ -2,6 +2,7 @@ import { nanosPerMs } from "../../../base/clock.ts";
 import { EngineError } from "../../../base/docker/error.ts";
 import { precondition } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
@@ -11,9 +12,11 @@ import { isOtherVolume } from "../../../model/volume/volume-ids.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { inspectContent } from "../../engine/volumes/directory.ts";
+import { inspectHostPath } from "../../engine/volumes/host-path.ts";
 import { isMounted } from "../../engine/volumes/mount-point.ts";
 import { recordDisk, requireDisk } from "../../engine/volumes/own-disk.ts";
 import { label } from "../../naming.ts";
+import { listHostPaths } from "../../replica-data.ts";
 import { formatVolume, getRequestedVolume, matchesRequest, refersToExternalStorage } from "../../volume-options.ts";
 import type { Log } from "../log.ts";
 import { readRefreshCounts } from "./refresh-counts.ts";
@@ -53,7 +56,7 @@ export class VolumeManager {
    */
   async reconcile({ plan, task, hostname, assignments }: VolumeCheckRequest): Promise<void> {
     if (task.volumeStoreId !== undefined) await this.#checkPinnedTaskVolumes({ plan, task, hostname });
-    await this.checkUnassignedUsers(getNodeVolumeSources(plan.spec), plan.labels[label.nodeId], assignments);
+    await this.checkUnassignedUsers(listDataNames(plan, task), plan.labels[label.nodeId], assignments);
     for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
       const { Source: name = "" } = mount;
       const requestedVolume = getRequestedVolume(mount);
@@ -82,6 +85,13 @@ export class VolumeManager {
       this.#log("info", "recreating volume with different options", { volume: name, reason: mismatchMessage });
     }
     await this.requireDisks({ ...task, spec: plan.spec });
+  }
+
+  /** Makes the node report these host paths and engine-named volumes, and keep the volumes when their container goes. */
+  async track(names: readonly string[], { serviceLabels }: TaskItem): Promise<void> {
+    const stack = serviceLabels[stackLabel];
+    for (const name of names)
+      await this.#engine.volumeStore.track(name, stack === undefined ? {} : { [stackLabel]: stack });
   }
 
   /** Call this again before the container starts, because the host may have rebooted since the container was created. */
@@ -159,7 +169,12 @@ export class VolumeManager {
       );
     }
     // The leader may have placed the task before it received this node's latest volume report.
-    for (const { name, decidedAt, markedAt = 0, ...ids } of task.expectedVolumes ?? []) {
+    for (const { name, decidedAt, markedAt = 0, isRemote, ...ids } of task.expectedVolumes ?? []) {
+      // The file server itself has the data in a local directory.
+      if (isRemote === true && (await inspectHostPath(name)) !== "shared" && (await isEmptyPath(name)))
+        throw precondition(
+          `${name} is on a network file system on other nodes, but not on node ${hostname}: mount it there`,
+        );
       const found = await this.#engine.volumeStore.find(name);
       const isRecreated = isOtherVolume(ids, found);
       const isDeleted = found === undefined || (isRecreated && (await this.#isEmpty(name)));
@@ -170,7 +185,7 @@ export class VolumeManager {
       if ((found?.mark?.at ?? (isRecreated ? 0 : markedAt)) < markedAt)
         throw precondition(`volume ${name} on node ${hostname} is older than the node has last reported`);
     }
-    for (const name of getNodeVolumeSources(plan.spec)) {
+    for (const name of listDataNames(plan, task)) {
       const orphans = ((await this.#engine.volume(name))?.users ?? []).filter(
         (user) => user.state === "running" && isTaskOfPreviousNode(user, plan.labels[label.nodeId]),
       );
@@ -232,6 +247,14 @@ export class VolumeManager {
     }
     await this.#engine.removeVolume(name);
   }
+}
+
+function listDataNames({ spec }: ContainerPlan, task: TaskItem): readonly string[] {
+  return [...getNodeVolumeSources(spec), ...listHostPaths(spec, task)];
+}
+
+async function isEmptyPath(directory: string): Promise<boolean> {
+  return (await inspectContent({ driver: "local", options: {}, directory })) !== "data";
 }
 
 /** The new task may belong to another service than the orphan, and have a shorter grace period. */

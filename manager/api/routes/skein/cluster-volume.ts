@@ -18,7 +18,6 @@ import {
   mayBeMounted,
   mayHoldLocalData,
 } from "../../../../model/volume/copy-state.ts";
-import { listCopies } from "../../../volume/compat/unreported-copies.ts";
 import { createUserLookup, findMountingTasks, getAvailability } from "../../../volume/copies.ts";
 import { describeStandbyOf, findRecoveryHint } from "../../../volume/recovery.ts";
 import type { ManagerBackend, ReadBackend } from "../../backend.ts";
@@ -44,7 +43,7 @@ const usageTimeoutMs = 10_000;
  */
 async function listVolumes(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
   const includesSize = parseStrictBoolean(query, "size");
-  const all = listCopies(manager.view(), manager.now());
+  const all = [...manager.view().volumes()];
   const node = query.get("node") ?? "";
   const copies = node === "" ? all : filterCopiesOnCurrentNode(manager.view(), all, node);
   const usage = includesSize ? await requestUsage(manager, copies, { withContainers: false, signal }) : new Map();
@@ -114,7 +113,7 @@ function requireNode(query: URLSearchParams): string {
 }
 
 function requireCopies(manager: ReadBackend, name: string): readonly Volume[] {
-  const copies = listCopies(manager.view(), manager.now()).filter((copy) => copy.name === name);
+  const copies = [...manager.view().volumes()].filter((copy) => copy.name === name);
   if (copies.length === 0) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
   return copies;
 }

@@ -1,6 +1,6 @@
 import type * as answer from "../../../../model/api/responses.ts";
 import type { Move, RebalanceStatus } from "../../../../model/service/rebalance.ts";
-import { getRebalanceBlockedReason } from "../../../../model/service/rebalance.ts";
+import { findRebalanceBlocker } from "../../../volume/replicas.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { buildResponse, formatOptionalRfc3339, formatRfc3339 } from "../../convert/meta.ts";
@@ -18,7 +18,7 @@ async function getRebalance(manager: ManagerBackend, call: Call): Promise<ApiRes
   const fields = {
     Status: status && convertStatus(status),
     Moves: moves,
-    BlockedReason: getRebalanceBlockedReason(service),
+    BlockedReason: findRebalanceBlocker(manager.view(), service),
   };
   return json(200, buildResponse<answer.Rebalance>(fields));
 }

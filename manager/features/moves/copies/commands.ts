@@ -18,7 +18,6 @@ import { checkAndRemoveNode, parseNodeRemoval } from "../../../control/commands/
 import type { Context } from "../../../control/context.ts";
 import { forgetVolume, useVolume } from "../../../control/volume.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
-import { listCopies } from "../../../volume/compat/unreported-copies.ts";
 import { describeNewerStandby, describeStandbyOf } from "../../../volume/recovery.ts";
 import { requireRemovableCopy } from "../../../volume/removal.ts";
 import { handleExport, handlePreview, handleRemoval, handleRevert, respondWithEffects } from "../api/copy-routes.ts";
@@ -121,7 +120,7 @@ function listEffects(draft: Draft, change: CopyChange, context: Context): readon
     return [`remove node ${getNodeName(draft, change.id)}`];
   }
   const { id } = change.kind === "useVolume" ? useVolume(trial, change, context) : forgetVolume(trial, change, context);
-  const abandoned = listCopies(draft, context.now)
+  const abandoned = [...draft.volumes()]
     .filter(
       (copy) =>
         trial.touched("volume", copy.id) && (copy.id === id ? change.kind === "forgetVolume" : attractsTasks(copy)),

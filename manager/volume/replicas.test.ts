@@ -1,0 +1,190 @@
+import { describe, expect, test } from "vitest";
+import { isLive } from "../../model/task/task.ts";
+import { getAnonymousVolumeName } from "../../model/volume/anonymous-name.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
+
+/** A cluster of the workers w1 and w2, whose first task runs on w1. */
+function start(options: string) {
+  const scenario = new ScenarioRunner();
+  const run = (lines: string): string =>
+    lines
+      .split("; ")
+      .map((line) => scenario.run(line))
+      .join("\n");
+  run("nodes w1 w2; availability m1 drain; store w1; store w2; holds w1; holds w2");
+  run(`create db ${options}; work`);
+  const { state } = scenario.world;
+  const { id } = state.serviceByName("db");
+  const newest = () => [...state.tasks()].findLast((task) => isLive(task) && task.desiredState !== "shutdown");
+  /** Reports an anonymous volume of the first task, as its node would. */
+  const keep = (target: string, content = "data", name = getAnonymousVolumeName(newest(), target)): string => {
+    const report = {
+      taskId: newest().id,
+      state: "running",
+      timestamp: 0,
+      message: "",
+      keptVolumes: [{ name, target }],
+    };
+    scenario.world.observe({ kind: "reports", nodeId: "w1", reports: [report] });
+    run(`holds w1 ${name}:${content}`);
+    return name;
+  };
+  expect([...state.tasks()][0].nodeId).toBe("w1");
+  return { run, state, newest, keep, replica: () => state.replica(id, 1) };
+}
+
+const kinds = {
+  volume: (options = "") => {
+    const cluster = start(`volume=data:/data ${options}`.trim());
+    cluster.run("holds w1 data");
+    return cluster;
+  },
+  "host-path": (options = "") => {
+    const cluster = start(`volume=/srv/db:/data ${options}`.trim());
+    cluster.run("holds w1 /srv/db");
+    return cluster;
+  },
+  anonymous: (options = "") => {
+    const cluster = start(`image=db:1 ${options}`.trim());
+    cluster.keep("/data");
+    return cluster;
+  },
+};
+
+describe.each(Object.entries(kinds))("a replica with data of the kind %s", (kind, create) => {
+  test("has a row with its node and its mount", () => {
+    expect(create().replica()).toMatchObject({ nodeId: "w1", mounts: [{ kind, target: "/data" }] });
+  });
+
+  test.each(["kill w1; wait 600000", "availability w1 drain; work; wait 600000"])("waits after '%s'", (lines) => {
+    const { run, newest } = create();
+    run(lines);
+    expect(newest()).toMatchObject({ nodeId: "w1", status: { state: "pending" } });
+    expect(newest().status.error).toContain("slot 1 has volume data on w1");
+  });
+
+  test("returns to its node after scaling to zero, although the other node is emptier", () => {
+    const { run, newest } = create();
+    run("scale db 0; work; create busy replicas=3 constraint=node.id==w1; work; wait 900000000; scale db 1");
+    expect(newest()).toMatchObject({ serviceName: "db", nodeId: "w1" });
+  });
+
+  test("is reported as missing by an outage simulation", () => {
+    expect(create().run("outage w1")).toContain("has volume data on w1");
+  });
+
+  test("updates stop-first in spite of its order, unless the data is shareable", () => {
+    const [exclusive, shared] = ["", " skein.volume-sharing=on"].map((label) => create(`order=start-first${label}`));
+    for (const { run } of [exclusive, shared]) run("update db image=db:2");
+    expect([exclusive, shared].map(({ newest }) => newest().desiredState)).toEqual(["ready", "running"]);
+  });
+
+  test("fails over with skein.volume-affinity=off", () => {
+    const { run, newest } = create();
+    run("update db skein.volume-affinity=off; kill w1; wait 600000");
+    expect(newest().nodeId).toBe("w2");
+  });
+
+  test("cannot get a canary", () => {
+    expect(create().run("update db image=db:2 skein.canary=1")).toContain("a canary task");
+  });
+});
+
+describe("host paths", () => {
+  test("fail over on a network file system, and make the next node check that it has the mount", () => {
+    const { run, newest } = start("volume=/mnt/nas:/data");
+    run("holds w1 /mnt/nas:remote; kill w1; wait 600000");
+    expect(newest()).toMatchObject({ nodeId: "w2", expectedVolumes: [{ name: "/mnt/nas", isRemote: true }] });
+  });
+
+  test.each(["/var/run/docker.sock:/s", "/srv/conf:/conf:ro", "/srv/log:/log skein.volume-ignore=/log"])(
+    "do not hold a replica with the mount %s",
+    (mount) => {
+      const { run, newest } = start(`volume=${mount}`);
+      run("kill w1; wait 600000");
+      expect(newest().nodeId).toBe("w2");
+    },
+  );
+
+  test("hold a replica whose node is too old to report them", () => {
+    const { run, newest } = start("volume=/srv/db:/data");
+    run("holds w1 other; kill w1; wait 600000");
+    expect(newest()).toMatchObject({ nodeId: "w1", status: { state: "pending" } });
+  });
+
+  test("attract a new service, unless its constraints select another node", () => {
+    const { run, newest } = kinds["host-path"]();
+    run("create cron volume=/srv/db/:/files");
+    expect(newest().nodeId).toBe("w1");
+    run("create other volume=/srv/db:/data constraint=node.id==w2");
+    expect(newest()).toMatchObject({ nodeId: "w2", status: { state: "assigned" } });
+  });
+});
+
+describe("anonymous volumes", () => {
+  test("pass to the next task, also under a name that the engine has chosen", () => {
+    const { run, keep, newest } = start("image=db:1");
+    const name = keep("/data", "data", "a".repeat(64));
+    run("update db image=db:2");
+    expect(newest()).toMatchObject({ nodeId: "w1", anonymousVolumes: [{ name, target: "/data" }] });
+  });
+
+  test("do not hold a replica while they have no files", () => {
+    const { run, keep, newest } = start("image=web:1");
+    keep("/data", "mounted");
+    run("availability w1 drain; work");
+    expect(newest().nodeId).toBe("w2");
+  });
+
+  test("keep a running database from overlapping with its successor before it has written a file", () => {
+    const { run, keep, newest } = start("image=redis:7 order=start-first");
+    keep("/data", "mounted");
+    run("update db image=redis:8");
+    expect(newest()).toMatchObject({ nodeId: "w1", desiredState: "ready" });
+  });
+
+  test("cannot be claimed under the name of another service's volume", () => {
+    const { keep, replica } = start("image=db:1");
+    keep("/data", "data", "shop_orders");
+    expect(replica()).toBeUndefined();
+  });
+
+  test.each([
+    ["scale db 0; work", 0],
+    ["stop db; work", 0],
+    ["update db volume=new:/data; work", 1],
+    ["rm db; work", 1],
+  ])("after '%s', %i are released", (lines, count) => {
+    const { run, replica } = kinds.anonymous();
+    run(lines);
+    expect([replica().released.length, replica().mounts.filter(({ kind }) => kind === "anonymous").length]).toEqual([
+      count,
+      1 - count,
+    ]);
+  });
+
+  test("return with a rollback, and their row ends with the last copy", () => {
+    const { run, replica, newest } = kinds.anonymous();
+    run("update db skein.volume-ignore=/data force; work; update db label=skein.volume-ignore force");
+    expect([replica().released, newest().anonymousVolumes?.length]).toEqual([[], 1]);
+    run("rm db; work; holds w1");
+    expect(replica()).toBeUndefined();
+  });
+});
+
+describe("a second server on a database's files", () => {
+  const postgres = "image=postgres:16 volume=data:/var/lib/postgresql/data";
+
+  test.each([postgres, "image=redis:7 volume=/srv/redis:/data"])("is refused for %s", (options) => {
+    const { run } = start(options);
+    expect(run("scale db 2")).toContain("would run 2 database servers");
+    expect(run(`create new replicas=3 ${options}`)).toContain("would run 3 database servers");
+  });
+
+  test.each([`${postgres} max=1`, postgres.replace("data:", "data-{{.Task.Slot}}:")])(
+    "is not implied by %s",
+    (options) => {
+      expect(start(options).run("scale db 2")).toContain("db.2a");
+    },
+  );
+});

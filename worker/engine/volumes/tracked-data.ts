@@ -1,0 +1,61 @@
+import { createHash } from "node:crypto";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
+import { replaceFile } from "../../../base/io/replace-file.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+
+/*
+ * The engine does not list host paths, and cannot tell which of the volumes that it has named belong to a replica. Each
+ * of these has a directory in the engine's data root, which also takes the metadata that a volume has next to `_data`.
+ */
+
+export interface TrackedEntry {
+  readonly name: string;
+  readonly labels: Labels;
+  readonly directory: string;
+}
+
+const fileName = "entry.json";
+
+export class TrackedData {
+  readonly #getRoot: () => Promise<string>;
+
+  constructor(getRoot: () => Promise<string>) {
+    this.#getRoot = getRoot;
+  }
+
+  async add(name: string, labels: Labels): Promise<void> {
+    if ((await this.find(name)) !== undefined) return;
+    const directory = await this.#getDirectory(name);
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    await replaceFile(join(directory, fileName), JSON.stringify({ name, labels }));
+  }
+
+  async remove(name: string): Promise<void> {
+    await rm(await this.#getDirectory(name), { recursive: true, force: true });
+  }
+
+  async find(name: string): Promise<TrackedEntry | undefined> {
+    return await readEntry(await this.#getDirectory(name));
+  }
+
+  async list(): Promise<readonly TrackedEntry[]> {
+    const root = await this.#getRoot();
+    const entries: TrackedEntry[] = [];
+    for (const child of (await ignoreMissingFile(readdir(root))) ?? []) {
+      const entry = await readEntry(join(root, child));
+      if (entry !== undefined) entries.push(entry);
+    }
+    return entries;
+  }
+
+  async #getDirectory(name: string): Promise<string> {
+    return join(await this.#getRoot(), createHash("sha256").update(name).digest("hex").slice(0, 32));
+  }
+}
+
+async function readEntry(directory: string): Promise<TrackedEntry | undefined> {
+  const text = await ignoreMissingFile(readFile(join(directory, fileName), "utf8"));
+  return text === undefined ? undefined : { ...(JSON.parse(text) as Omit<TrackedEntry, "directory">), directory }; // `add` writes the file atomically.
+}

@@ -1,0 +1,110 @@
+import { realpath } from "node:fs/promises";
+import { EngineError } from "../../../base/docker/error.ts";
+import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
+import { volumeSharingLabel } from "../../../model/labels/volume-sharing.ts";
+import { isDataMount } from "../../../model/service/mount-kind.ts";
+import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
+import { isScratchPath, normalizePath } from "../../../model/volume/data-mount.ts";
+import { getPostgresDirectory, isDatabaseDirectory } from "../../../model/volume/database.ts";
+import type { ContainerMount, ContainerStatus } from "../../container.ts";
+import type { Engine } from "../../engine/engine.ts";
+import { inspectHostPath } from "../../engine/volumes/host-path.ts";
+import { label } from "../../naming.ts";
+
+/** The task waits, and its status shows the message. */
+export class OtherWriterError extends EngineError {
+  constructor(message: string) {
+    super("away", message);
+  }
+}
+
+/**
+ * Keeps a task from starting while another container writes to its data. Services may share files with each other,
+ * except those of a database. Nothing is known about a container that Skein does not manage, so it always blocks.
+ */
+export class WriterGuard {
+  readonly #engine: Engine;
+  readonly #getAssignments: () => Assignments;
+  readonly #starts = new KeyedQueue();
+
+  constructor(engine: Engine, getAssignments: () => Assignments) {
+    this.#engine = engine;
+    this.#getAssignments = getAssignments;
+  }
+
+  /** Calls `start`, or throws OtherWriterError. */
+  async run(task: TaskItem, containerId: string, signal: AbortSignal, start: () => Promise<void>): Promise<void> {
+    const targets = task.data?.isExclusive === true ? listDataTargets(task) : [];
+    if (targets.length === 0) return await start();
+    const container = await this.#engine.inspect(containerId);
+    const mounts = (container?.mounts ?? []).filter(({ target }) => targets.includes(normalizePath(target)));
+    const checkAndStart = async (): Promise<void> => {
+      for (const mount of mounts) await this.#requireSoleWriter(task, containerId, mount);
+      await start();
+    };
+    // Two database servers that start at the same moment must not both pass the check.
+    const database = mounts.find((mount) => describeDatabase(task, mount) !== undefined);
+    await (database === undefined ? checkAndStart() : this.#starts.run(getName(database), signal, checkAndStart));
+  }
+
+  async #requireSoleWriter(task: TaskItem, containerId: string, mount: ContainerMount): Promise<void> {
+    for (const other of await this.#engine.listRunning()) {
+      const match = other.id === containerId ? undefined : await findSameData(mount, other.mounts);
+      if (match === undefined) continue;
+      const data = mount.volume === undefined ? mount.source : `volume ${mount.volume}`;
+      if (!(label.managed in other.labels) || (label.attachment in other.labels && !(label.taskId in other.labels)))
+        throw new OtherWriterError(
+          `waiting for container ${other.name}, which Skein does not manage, to stop writing to ${data}: stop that container, or set the label ${volumeSharingLabel}=on if both may write`,
+        );
+      const item = this.#getAssignments().get(`task/${other.labels[label.taskId]}`);
+      const database = describeDatabase(task, mount);
+      if (database !== undefined && item?.kind === "task" && database === describeDatabase(item, match))
+        throw new OtherWriterError(
+          `waiting for another task to release the database files in ${data}, because two servers would destroy them: stop the other server, or use other files`,
+        );
+    }
+  }
+}
+
+function listDataTargets({ spec, data }: TaskItem): readonly string[] {
+  const targets = (spec.ContainerSpec.Mounts ?? []).filter(isDataMount).map(({ Target = "" }) => normalizePath(Target));
+  const anonymous = (data?.anonymousVolumes ?? []).map(({ target }) => target);
+  return [...targets, ...anonymous].filter((target) => !isScratchPath(target));
+}
+
+/** Returns a value that is equal for servers that use the same files of a mount. A command is a client of the server. */
+function describeDatabase({ spec, serviceName, isCommand }: TaskItem, { target }: ContainerMount): string | undefined {
+  const service = { Name: serviceName, TaskTemplate: spec };
+  if (isCommand === true || !isDatabaseDirectory(service, { Target: target })) return undefined;
+  const mount = spec.ContainerSpec.Mounts?.find(({ Target = "" }) => normalizePath(Target) === normalizePath(target));
+  const directory = getPostgresDirectory(service)?.slice("PGDATA=".length) ?? target;
+  return normalizePath(
+    `${mount?.VolumeOptions?.Subpath ?? ""}/${directory.startsWith(target) ? directory.slice(target.length) : ""}`,
+  );
+}
+
+function getName({ volume, source }: ContainerMount): string {
+  return volume ?? normalizePath(source);
+}
+
+/** A mount of a parent directory does not count, because monitoring and backup tools have such mounts. */
+async function findSameData(
+  own: ContainerMount,
+  mounts: ContainerStatus["mounts"] = [],
+): Promise<ContainerMount | undefined> {
+  const path = await resolve(own);
+  for (const mount of mounts.filter(({ isWritable }) => isWritable)) {
+    const isSame =
+      own.volume !== undefined && mount.volume !== undefined
+        ? own.volume === mount.volume
+        : path === (await resolve(mount));
+    if (isSame) return mount;
+  }
+  return undefined;
+}
+
+/** Follows symbolic links, except on a network file system, which may hang. */
+async function resolve({ source }: ContainerMount): Promise<string> {
+  const isLocal = ["directory", "file"].includes(await inspectHostPath(source));
+  return isLocal ? await realpath(source).catch(() => source) : normalizePath(source);
+}
