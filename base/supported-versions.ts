@@ -2,17 +2,22 @@ import { compareVersions } from "./release.ts";
 import { version } from "./version.ts";
 
 /** The oldest minor version that can run in one cluster with this version. */
-export const oldestPeerVersion = "0.3";
+export const oldestPeerVersion = "0.4";
+const newestPeerVersion = "0.6";
 
-/** The builds that report no version precede the first release. */
-export const unreportedVersion = "0.1.0";
-
-export function isTooOld(peerVersion: string): boolean {
-  return compareVersions(peerVersion.split(".").slice(0, 2).join("."), oldestPeerVersion) < 0;
+/** Compares only the major and minor numbers, because patch releases change no formats. */
+export function isOlderMinor(left: string, right: string = version): boolean {
+  const toMinor = (text: string): string => text.split(".").slice(0, 2).join(".");
+  return compareVersions(toMinor(left), toMinor(right)) < 0;
 }
 
-/** Explains the upgrade path. `peerVersion` is undefined if the peer is only known to be too old. */
-export function describeTooOld(peer: string, peerVersion?: string): string {
+/** Returns the upgrade path if the peer is too old or too new. A peer that reports no version is too old. */
+export function findVersionProblem(peer: string, peerVersion: string | undefined): string | undefined {
   const found = peerVersion === undefined ? `a version of Skein before ${oldestPeerVersion}` : `Skein ${peerVersion}`;
-  return `${peer} runs ${found}, which does not work with ${version}: upgrade the CLI and all nodes to ${oldestPeerVersion} first`;
+  const problem = `${peer} runs ${found}, which does not work with ${version}`;
+  if (peerVersion === undefined || isOlderMinor(peerVersion, oldestPeerVersion))
+    return `${problem}: upgrade the CLI and all nodes to ${oldestPeerVersion} first, by one minor version at a time`;
+  return isOlderMinor(newestPeerVersion, peerVersion)
+    ? `${problem}: upgrade the CLI and all nodes to ${newestPeerVersion} first, by one minor version at a time`
+    : undefined;
 }

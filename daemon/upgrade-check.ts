@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { oldestPeerVersion } from "../base/supported-versions.ts";
-import { requireSupportedManagers } from "../node/compat/manager-version.ts";
+import { requireSupportedManagers } from "../node/certificates/manager-version.ts";
 import { getStatePaths, readIdentity } from "../node/state/identity.ts";
 import { parseStateFile } from "../worker/io/state/state-file.ts";
 

@@ -1,6 +1,6 @@
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { Duplex, Readable } from "node:stream";
-import { describeTooOld, isTooOld } from "../../base/supported-versions.ts";
+import { findVersionProblem, isOlderMinor } from "../../base/supported-versions.ts";
 import {
   type Api,
   ApiError,
@@ -13,7 +13,6 @@ import { CliError } from "../../client/error.ts";
 import type { Loss } from "../../model/cluster/loss.ts";
 import { formatSshUrl, type SshAddress } from "../ssh/address.ts";
 import { readCertificateNotice } from "./certificate-notice.ts";
-import { readSkeinVersion } from "./compat/daemon-version.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { type OutageOptions, OutageTracker } from "./outage.ts";
 import type { Tls } from "./tls.ts";
@@ -38,7 +37,7 @@ interface DaemonCapabilities {
   readonly prefix: string;
   /** Whether the daemon deduplicates requests by idempotency key. */
   readonly supportsIdempotencyKeys: boolean;
-  /** Undefined for a Docker Engine. */
+  /** Undefined for a Docker Engine, and for a daemon that is too old to report it. */
   readonly skeinVersion: string | undefined;
 }
 
@@ -76,14 +75,18 @@ export function createApi(
     capabilities ??= negotiateCapabilities(endpoint, pinnedVersion);
     const daemon = await capabilities;
     // `skein version` must work with every daemon.
-    if (daemon.skeinVersion !== undefined && isTooOld(daemon.skeinVersion) && path !== "/version")
-      throw new CliError(describeTooOld(`the daemon at ${endpoint.text}`, daemon.skeinVersion));
+    const problem = daemon.supportsIdempotencyKeys && findVersionProblem(`the daemon at ${endpoint.text}`, daemon.skeinVersion);
+    if (problem && path !== "/version") throw new CliError(problem);
     supportsIdempotencyKeys = daemon.supportsIdempotencyKeys;
     if (options.unknownOutcome !== undefined && !supportsIdempotencyKeys)
       throw new CliError(`${options.unknownOutcome.message}: check whether the command took effect before retrying`);
     const response = await sendRequest(endpoint, method, daemon.prefix + path + formatQuery(options.query), options);
     if ((response.statusCode ?? 0) < 400) return response;
-    throw await toResponseError(response);
+    const error = await toResponseError(response);
+    const { skeinVersion } = daemon;
+    if (error instanceof ApiError && error.reason === "page not found" && skeinVersion && isOlderMinor(skeinVersion))
+      throw new CliError(`the daemon at ${endpoint.text} runs Skein ${skeinVersion}, which lacks this command: upgrade the cluster with \`skein machine upgrade\``);
+    throw error;
   };
   const send = async (method: string, path: string, options: SendOptions): Promise<IncomingMessage> => {
     if (transport === undefined) return sendOnce(method, path, options);
@@ -212,10 +215,7 @@ async function negotiateCapabilities(
   await readBody(response); // Drain the response so that the connection can be reused.
   const daemonVersion = String(response.headers["api-version"] ?? "");
   const supportsIdempotencyKeys = String(response.headers["skein-features"] ?? "").includes("idempotency-key");
-  const skeinVersion = await readSkeinVersion(response, async () => {
-    const versions = await sendRequest(endpoint, "GET", "/version", {});
-    return readBody(versions);
-  });
+  const skeinVersion = response.headers["skein-version"]?.toString();
   const features = { supportsIdempotencyKeys, skeinVersion };
   if (pinnedVersion !== undefined) return { prefix: `/v${pinnedVersion}`, ...features };
   if (!/^1\.\d+$/.test(daemonVersion)) return { prefix: "", ...features };

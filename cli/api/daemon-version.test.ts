@@ -7,12 +7,12 @@ import { createApi } from "./client.ts";
 
 const features = { "skein-features": "idempotency-key" };
 
-async function connect(headers: Readonly<Record<string, string>>, version: string, pinnedVersion?: string) {
+async function connect(headers: Readonly<Record<string, string>>, pinnedVersion?: string) {
   const directory = mkdtempSync(`${tmpdir()}/skein-version-`);
   const [path, requests] = [`${directory}/sock`, [] as string[]];
   const server = createServer(({ method, url }, response) => {
     requests.push(`${method} ${url}`);
-    response.writeHead(200, headers).end(JSON.stringify({ Components: [{ Name: "Skein", Version: version }] }));
+    response.writeHead(url === "/new" ? 404 : 200, headers).end(JSON.stringify({ message: "page not found" }));
   }).listen(path);
   onTestFinished(() => {
     server.close();
@@ -24,21 +24,26 @@ async function connect(headers: Readonly<Record<string, string>>, version: strin
 }
 
 test.each([
-  ["0.2.0", features, undefined],
-  ["0.2.0", features, "1.41"],
-  ["0.1.0", { server: "Docker/28.2.2 (linux)" }, undefined],
-])("sends no change to a daemon with version %s, but reads its version (%j, %s)", async (version, headers, pinned) => {
-  const { api, requests } = await connect(headers, version, pinned);
-  await expect(api.post("/services/create")).rejects.toThrow(new RegExp(`runs Skein ${version}.*to 0.3 first`));
-  expect(requests).toEqual(["HEAD /_ping", "GET /version"]);
+  [features, undefined, "runs a version of Skein before 0.4, .* to 0.4 first"],
+  [features, "1.41", "runs a version of Skein before 0.4, .* to 0.4 first"],
+  [{ ...features, "skein-version": "0.7.0" }, undefined, "runs Skein 0.7.0, .* to 0.6 first"],
+])("sends no change to an unsupported daemon, but reads its version (%j, %s)", async (headers, pinned, message) => {
+  const { api, requests } = await connect(headers, pinned);
+  await expect(api.post("/services/create")).rejects.toThrow(new RegExp(message));
+  expect(requests).toEqual(["HEAD /_ping"]);
   await api.get("/version");
 });
 
-test.each([
-  ["0.3.0", features, ["GET /version"]],
-  ["0.4.0", { ...features, "skein-version": "0.4.0" }, []],
-])("accepts version %s, and requests it only if the ping response lacks it", async (version, headers, extra) => {
-  const { api, requests } = await connect(headers, version);
-  await api.post("/services/create");
-  expect(requests).toEqual(["HEAD /_ping", ...extra, "POST /services/create"]);
+test.each([{}, { ...features, "skein-version": "0.4.0" }, { ...features, "skein-version": "0.6.1" }])(
+  "accepts a Docker Engine and the adjacent versions (%j)",
+  async (headers) => {
+    const { api, requests } = await connect(headers);
+    await api.post("/services/create");
+    expect(requests).toEqual(["HEAD /_ping", "POST /services/create"]);
+  },
+);
+
+test("names the upgrade if an older daemon lacks the route", async () => {
+  const { api } = await connect({ ...features, "skein-version": "0.4.0" });
+  await expect(api.post("/new")).rejects.toThrow("runs Skein 0.4.0, which lacks this command");
 });

@@ -71,8 +71,12 @@ function parseFacts(output: string, nowMs: number) {
     nodeId: text("nodeId"),
     /** The build that a rollback installs. */
     previousBuild: text("previous"),
-    isPreviousLegacy: flag("previousLegacy"),
-    hasLargeSnapshot: flag("largeSnapshot"),
+    previousVersion: fromPackageVersion(text("previousVersion")),
+    /** The format of a manager's Raft directory, or 0 if only a version before 0.5 has opened it. */
+    stateFormat: Number(text("stateFormat")),
+    hasKeptState: flag("keptState"),
+    /** Set while a rollback has stopped this manager. */
+    rollbackStep: text("rollbackStep"),
     clockAheadMs: Number(text("time")) * 1_000 - nowMs,
   };
 }

@@ -28,7 +28,8 @@ export const upgrade = command({
   about:
     "Back up the cluster state, and install the package on the non-leader managers first, then the leader, then the workers. Containers keep running. The " +
     "command stops at the first node that does not become ready. It connects to the SSH address in each node's skein.ssh label, unless you " +
-    "specify the node's address. If the command is interrupted, run it again.",
+    "specify the node's address. If the command is interrupted, run it again. A rollback to the previous minor version also returns the cluster to its " +
+    "state from before the upgrade. It lists the changes that this loses, and prompts first.",
   examples: [
     ["skein machine upgrade", "Upgrade all nodes to the version of this CLI"],
     ["skein machine upgrade --rollback", "Roll back the last upgrade"],
@@ -38,6 +39,7 @@ export const upgrade = command({
     package: packageFlag,
     version: versionFlag,
     rollback: boolFlag("Install the build that each node had before the last upgrade"),
+    yes: yesFlag,
     skip: stringListFlag("Do not change this node", { placeholder: "node" }),
     recipient: stringFlag("Encrypt the backup to this age public key (default: generate and print a key)", "r"),
     "allow-quorum-loss": allowQuorumLossFlag,
@@ -58,6 +60,11 @@ export const upgrade = command({
       skip: values.skip,
       allowQuorumLoss: values["allow-quorum-loss"] === true,
       backup: { directory: context.directory, recipient },
+      confirm: () =>
+        confirmDataLoss(context, {
+          yes: values.yes,
+          unattendedError: "nothing was changed: to return to that state, run the command again with --yes",
+        }),
     });
     return 0;
   },

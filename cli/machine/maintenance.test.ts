@@ -38,25 +38,25 @@ describe("upgrade", () => {
   });
 
   test.each([
-    ["a manager", "m2", "0.2.0", {}],
-    ["a manager, even if the target is 0.3", "m2", "0.2.0", { source: sourceOf("new") }],
+    ["a manager", "m2", "0.3.0", {}],
+    ["a manager, even if the target is 0.4", "m2", "0.3.0", { source: sourceOf("new") }],
     ["a worker", "w1", "0.1.0", {}],
-    ["a skipped worker", "w1", "0.2.0", { skip: ["w1"] }],
+    ["a skipped worker", "w1", "0.3.0", { skip: ["w1"] }],
   ])(
     "changes nothing, and names the upgrade path, when the version is too old on %s",
     async (_, name, old, options) => {
       const fleet = new FakeFleet("m1 m2 m3 w1");
       fleet.server(name).facts = { version: old };
-      await expect(upgrade(fleet, { source: sourceOf("new", "0.4.0"), ...options })).rejects.toThrow(
-        new RegExp(`${name} runs Skein ${old}, .*upgrade the CLI and all nodes to 0.3 first`),
+      await expect(upgrade(fleet, { source: sourceOf("new", "0.5.0"), ...options })).rejects.toThrow(
+        new RegExp(`${name} runs Skein ${old}, .*upgrade the CLI and all nodes to 0.4 first`),
       );
       expect(fleet.events).toEqual([]);
     },
   );
 
-  test("upgrades a worker from 0.2 to 0.3", async () => {
+  test("upgrades a worker from 0.3 to 0.4", async () => {
     const fleet = new FakeFleet("m1 m2 m3 w1");
-    fleet.server("w1").facts = { version: "0.2.0" };
+    fleet.server("w1").facts = { version: "0.3.0" };
     await upgrade(fleet);
     expect(listBuilds(fleet)).toBe("new new new new");
   });
@@ -152,13 +152,6 @@ describe("upgrade", () => {
     expect(fleet.events).toEqual([]);
   });
 
-  test("rejects a rollback to a build that cannot read the manager's snapshot", async () => {
-    const fleet = new FakeFleet("m1 m2 m3");
-    await upgrade(fleet);
-    fleet.server("m2").facts = { previousLegacy: "yes", largeSnapshot: "yes" };
-    await expect(upgrade(fleet, { source: "previous" })).rejects.toThrow("m2: the previous build cannot read");
-  });
-
   test("does not roll back a node that the last upgrade skipped", async () => {
     const fleet = new FakeFleet("m1 m2 m3 w1");
     await upgrade(fleet);
@@ -172,7 +165,7 @@ describe("upgrade", () => {
     const fleet = new FakeFleet("m1 m2 m3");
     await upgrade(fleet, { isDryRun: true });
     expect(fleet.events).toEqual([]);
-    expect(fleet.output.at(-1)).toMatch(/^m1 +m1 +leader +0.3.0 \(old\) +install Skein 0.3.0 \(build new\)/);
+    expect(fleet.output.at(-1)).toMatch(/^m1 +m1 +leader +0.4.0 \(old\) +install Skein 0.4.0 \(build new\)/);
   });
 });
 

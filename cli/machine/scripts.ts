@@ -9,6 +9,8 @@
  * previous build.
  */
 const store = "/var/lib/skein-machine";
+/** See node/state/kept-state.ts. */
+const raft = "/var/lib/skein/raft";
 const unit = "skein-machine.service";
 
 /**
@@ -68,9 +70,10 @@ is_installed skein && echo "version=$(dpkg-query --show --showformat='\${Version
 is_busy && echo busy=yes
 echo "nodeId=$(grep -so '"nodeId": *"[a-z0-9]*"' /var/lib/skein/identity.json | head -n 1 | cut -d '"' -f 4)"
 previous=$(cat ${store}/previous 2>/dev/null)
-is_stored "$previous" && echo "previous=$previous"
-[ -e "${store}/$previous.legacy" ] && echo previousLegacy=yes
-[ -n "$(find /var/lib/skein/raft/snapshots -type f -size +256k 2>/dev/null)" ] && echo largeSnapshot=yes
+is_stored "$previous" && echo "previous=$previous" && echo "previousVersion=$(dpkg-deb --field "${store}/$previous.deb" Version)"
+echo "stateFormat=$(cat ${raft}/format 2>/dev/null)"
+echo "rollbackStep=$(cat ${raft}/rollback 2>/dev/null)"
+[ -d ${raft}/before-upgrade ] && echo keptState=yes
 echo "time=$(date +%s)"`;
 
 /** Arguments: ADDRESS PORT… Prints "ADDRESS PORT open|refused|blocked SOURCE" for each TCP connection attempt. */
@@ -220,9 +223,29 @@ cd ${store}
 echo "$build" >previous.part
 sync previous.part
 mv previous.part previous
-for file in *.deb *.sha256 *.legacy upload.*; do
+for file in *.deb *.sha256 upload.*; do
   case $file in "$build".* | "$1".*) ;; *) rm -f "$file" ;; esac
 done`;
+
+/** A script for `runJob`. Argument: restore|rejoin. */
+const stopForRollback = `
+/usr/lib/skein/bin/start-standby-dns || :
+systemctl stop skeind.socket skeind.service
+echo "$1" >${raft}/rollback
+sync ${raft}/rollback`;
+
+/**
+ * A script for `runJob`. Argument: BUILD. Moves the current state aside, takes the step that `stopForRollback` has
+ * recorded, and installs the build, which starts skeind.
+ */
+const rollBackManager = `
+step=$(cat ${raft}/rollback)
+rm -rf ${raft}.old
+mv ${raft} ${raft}.old
+[ "$step" = rejoin ] || mv ${raft}.old/before-upgrade ${raft}
+sync ${raft}.old ${raft}.old/..
+${install}
+systemctl start skeind.socket skeind.service`;
 
 /** Argument: RECIPIENT. Prints a backup of the cluster state in base64. */
 const backUp = `
@@ -253,6 +276,8 @@ export const scripts = {
   startDaemons,
   prepareUpgrade,
   recordPrevious,
+  stopForRollback,
+  rollBackManager,
   backUp,
   reboot,
   readBootId,

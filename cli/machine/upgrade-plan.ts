@@ -1,4 +1,4 @@
-import { describeTooOld, isTooOld, oldestPeerVersion, unreportedVersion } from "../../base/supported-versions.ts";
+import { findVersionProblem, isOlderMinor, oldestPeerVersion } from "../../base/supported-versions.ts";
 import type { Node } from "../../model/api/responses.ts";
 import {
   areVersionsCompatible,
@@ -7,7 +7,6 @@ import {
   prefixProblemsWithHostName,
 } from "./checks.ts";
 import { describeHealthProblem, isManager } from "./cluster.ts";
-import { checkSnapshotIsReadable } from "./compat/upgrade.ts";
 import type { Machine } from "./facts.ts";
 import type { Member } from "./members.ts";
 import { describePackage, type PackageCatalog, shortenBuild } from "./package.ts";
@@ -18,6 +17,10 @@ export type UpgradeTarget = PackageCatalog | "previous";
 
 export function getTargetBuild({ facts }: Machine, target: UpgradeTarget): string {
   return target === "previous" ? facts.previousBuild : (target.get(facts.architecture)?.build ?? "");
+}
+
+export function getTargetVersion({ facts }: Machine, target: UpgradeTarget): string {
+  return target === "previous" ? facts.previousVersion : (target.get(facts.architecture)?.version ?? "");
 }
 
 export function needsInstallation(machine: Machine, target: UpgradeTarget): boolean {
@@ -67,12 +70,16 @@ export function checkUpgrade(
   );
   const membersToRestart = members.filter((member) => needsInstallation(member, target));
   return [
-    ...members.flatMap((member) => (target === "previous" ? checkRollback(member) : checkPackage(member, target))),
-    ...(target === "previous" ? membersToRestart.flatMap((member) => checkIncludedInLastUpgrade(member, members)) : []),
+    ...members.flatMap((member) => checkTarget(member, members, target)),
     ...membersToRestart.flatMap(
       ({ node }) => findRestartQuorumProblem(nodesAfterRecovery, node.ID, allowQuorumLoss) ?? [],
     ),
   ];
+}
+
+export function checkTarget(member: Member, members: readonly Member[], target: UpgradeTarget): readonly string[] {
+  if (target !== "previous") return checkPackage(member, target);
+  return [...checkRollback(member), ...(needsInstallation(member, target) ? checkIncludedInLastUpgrade(member, members) : [])];
 }
 
 /**
@@ -82,12 +89,11 @@ export function checkUpgrade(
 function checkTooOld(node: Node, members: readonly Member[], target: UpgradeTarget): readonly string[] {
   const member = members.find((candidate) => candidate.node.ID === node.ID);
   if (member === undefined && node.Status.State === "down") return [];
-  const version = member?.facts.version || (node.Description.Engine?.Labels?.["skein.version"] ?? unreportedVersion);
+  const version = member?.facts.version || node.Description.Engine?.Labels?.["skein.version"];
   const skipsVersion =
     target !== "previous" && [...target.values()].some((found) => !found.version.startsWith(`${oldestPeerVersion}.`));
-  return isTooOld(version) && (isManager(node) || skipsVersion)
-    ? [describeTooOld(node.Description.Hostname ?? node.ID, version)]
-    : [];
+  const problem = findVersionProblem(node.Description.Hostname ?? node.ID, version);
+  return problem !== undefined && (isManager(node) || skipsVersion) ? [problem] : [];
 }
 
 export function formatUpgradePlan(members: readonly Member[], target: UpgradeTarget): readonly string[] {
@@ -105,7 +111,9 @@ function checkPackage(member: Member, catalog: PackageCatalog): readonly string[
   const { name, node, facts } = member;
   const found = catalog.get(facts.architecture);
   if (found?.build === facts.build) return [];
-  const healthProblem = describeHealthProblem(node);
+  // An upgraded leader reports an older manager as unreachable, because that manager cannot read the log.
+  const isLeftBehind = node.Status.State === "ready" && found !== undefined && isOlderMinor(facts.version, found.version);
+  const healthProblem = isLeftBehind ? undefined : describeHealthProblem(node);
   const isInterrupted = facts.isBusy || facts.build === "" || member.status?.Node.State === "locked";
   return [
     ...checkInstallation(member, catalog),
@@ -141,6 +149,5 @@ export function checkRollback({ facts }: Machine): readonly string[] {
   return prefixProblemsWithHostName(name, [
     facts.previousBuild === "" &&
       `the host has no previous package, because \`skein machine upgrade\` has not upgraded it or the stored package is damaged. Pass --skip ${name}, or replace --rollback with --version or --package to install the older version`,
-    checkSnapshotIsReadable(facts),
   ]);
 }

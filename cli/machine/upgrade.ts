@@ -23,8 +23,10 @@ import { type PackageSource, resolvePackages } from "./package-source.ts";
 import { findRestartQuorumProblem } from "./quorum.ts";
 import { scripts } from "./scripts.ts";
 import { getCliMessage, printTable, runForAllItems, runWithErrorHint, waitUntil } from "./session.ts";
+import { needsStateRollback, rollBackState, type StateRollback } from "./state-rollback.ts";
 import {
   checkRollback,
+  checkTarget,
   checkUpgrade,
   describeTarget,
   formatUpgradePlan,
@@ -43,12 +45,20 @@ export interface UpgradeRequest extends MaintenanceContext {
   readonly skip: readonly string[];
   readonly allowQuorumLoss: boolean;
   readonly backup: BackupOptions;
+  /** Throws unless the user accepts the losses of a rollback. */
+  readonly confirm: () => Promise<void>;
 }
 
 export async function upgradeCluster(request: UpgradeRequest): Promise<void> {
   const { session, source } = request;
   session.log("Checking the nodes");
   const specifiedHosts = await inspectHosts(request.addresses.map(request.createHost));
+  if (specifiedHosts.machines.some((machine) => source === "previous" && needsStateRollback(machine, source)) && (await isClusterDown(request, specifiedHosts.machines))) {
+    throwIfProblems(specifiedHosts.problems);
+    await rollBackState({ ...request, target: "previous", machines: specifiedHosts.machines, nodes: undefined, unlockKey: "", prepare: async () => undefined });
+    if (request.isDryRun) return;
+    return rollOut(request, await inspectHosts(specifiedHosts.machines.map(({ host }) => host)));
+  }
   const hasNoLeader = specifiedHosts.machines.every(({ status }) => status?.Cluster === undefined);
   const failedMachines = specifiedHosts.machines.filter(
     (machine) => machine.status === undefined && machine.facts.nodeId !== "",
@@ -84,6 +94,12 @@ async function rollOut(
     source === "previous"
       ? source
       : await resolvePackages(source, { machines: members, isUpgrade: true }, hostProblems);
+  if (members.some((member) => needsStateRollback(member, target))) {
+    throwIfProblems([...hostProblems, ...members.flatMap((member) => checkTarget(member, members, target))]);
+    await rollBackManagers(request, connectManagers(request, [], members, entry), { machines: members, nodes, target });
+    if (request.isDryRun) return;
+    return rollOut(request, await inspectHosts(members.map(({ host }) => host)));
+  }
   throwIfProblems([...hostProblems, ...checkUpgrade(members, nodes, target, request.allowQuorumLoss)]);
   printTable(session, formatUpgradePlan(sortForUpgrade(members, nodes, target), target));
   if (request.isDryRun) return;
@@ -109,6 +125,23 @@ async function rollOut(
     );
   });
   session.log(target === "previous" ? "The rollback is complete." : "The upgrade is complete.");
+}
+
+async function rollBackManagers(
+  request: UpgradeRequest,
+  cluster: NodeApi,
+  rollback: Pick<StateRollback, "machines" | "nodes" | "target">,
+): Promise<void> {
+  const { target } = rollback;
+  const prepare = (managers: readonly Machine[]): Promise<void> =>
+    runForAllItems(managers, async ({ host, facts }) => {
+      const found = target === "previous" ? undefined : target.get(facts.architecture);
+      if (found === undefined) return;
+      await uploadPackage(host, found, (line) => request.session.log(`${facts.hostname}: ${line}`));
+      await runJob(host, scripts.prepareUpgrade, [found.build]);
+    });
+  const run = async (): Promise<void> => rollBackState({ ...request, ...rollback, unlockKey: await readUnlockKey(cluster), prepare });
+  await (request.isDryRun ? run() : withLock(request.session, cluster, "upgrade --rollback", run));
 }
 
 interface Rollout {

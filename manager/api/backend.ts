@@ -110,6 +110,8 @@ export interface NodeBackend {
    * swarm.
    */
   appliedRows(): View | undefined;
+  /** Returns the state that this node's manager has kept from before an upgrade, if any. */
+  readKeptState?(): Promise<KeptState | undefined>;
   /** Calls `listener` after each Raft entry that the local manager applies. Returns an unsubscribe function. */
   onCommit(listener: CommitListener): () => void;
 }
@@ -190,6 +192,12 @@ export interface ForwardedResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: AsyncIterable<Uint8Array>;
+}
+
+export interface KeptState {
+  readonly view: View;
+  readonly lastEntry: { readonly term: number; readonly index: number };
+  readonly keptAt: Instant;
 }
 
 export interface SwarmState {

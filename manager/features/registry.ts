@@ -17,6 +17,7 @@ import { restarts } from "./restarts/feature.ts";
 import { run } from "./run/feature.ts";
 import { stacks } from "./stacks/feature.ts";
 import { standby } from "./standby/feature.ts";
+import { upgrades } from "./upgrades/feature.ts";
 
 /** This is the only file outside a feature's directory that imports the feature. */
 export const features: readonly Feature[] = [
@@ -38,6 +39,7 @@ export const features: readonly Feature[] = [
   checks,
   ports,
   previews,
+  upgrades,
 ];
 
 export function loadManagerFeatures(): Promise<readonly ManagerFeature[]> {

@@ -1,8 +1,59 @@
-import { describeTooOld, isTooOld, unreportedVersion } from "../../base/supported-versions.ts";
+import { isOlderMinor, oldestPeerVersion } from "../../base/supported-versions.ts";
 import { type NodeDescription, versionLabel } from "./node.ts";
 
-/** Returns the upgrade path if the node's version is too old for this cluster. */
-export function findVersionProblem(subject: string, { engineLabels }: NodeDescription): string | undefined {
-  const version = engineLabels?.[versionLabel] ?? unreportedVersion;
-  return isTooOld(version) ? describeTooOld(subject, version) : undefined;
+/*
+ * The rule for mixed versions: the leader gives a node of the previous version no work that the node would do only in
+ * part. Messages grow only by additions, so such work is any message with a field that the previous version lacks.
+ */
+
+/** The fields of the previous version's queries, operations, tasks and backup jobs. */
+const previousFields: ReadonlySet<string> = new Set(
+  `
+  accessKeyId address after aliases args at attachments attempts awaitsStandbyNode baseId bindMounts blockedBy body
+  bytes caCertificate captureId capturedAt checkCommand checks checksRepository command conntrackTable content
+  createdAt credentials data decidedAt desiredState directoryId directoryIds diskBytes driverOptions dump egress
+  endedAfter entries exists expectedPauseMs expectedVolumes expects files fingerprint force from gatewayAddress
+  genericResources hasData host id ignoresCase inspects intervalMs ipv6Address isCommand isDown isDraining isDryRun
+  isEmpty isExclusive isFile isFinal isFromManager isImageCached isInPlace isLast isLastCopy isLive isOneOff
+  isPrimary isProvisional isProxyDraining isReplaced isStaging isSuperseded isUnmounted isUnready isUnverified
+  isWarmUp job keepsOldCopies key kind knownHosts knownVersion labels lastBackup limit localRestart managers mark
+  markedAt maxMs maxPauseMs mayBeEmpty mountPoint moveId name names namesToKeep neighbourTables networkId nodeId
+  nodes number offset optionalPorts password path paths pause port ports precedesInstall previewId previousName
+  probe protectedNames randomId readsBack refreshCounts region registryAuth remappedRoot removedHosts replaceable
+  replacedBy replaces repository retries runId scratchTask search secretAccessKey seedId service serviceId
+  serviceLabels serviceName services siblings signature since slot snapshot snapshotIds source spec sshKey stack
+  stagingName standbyId step storedImage swaps tags tail target targetUrl task taskId taskIds tasks text time
+  timeoutMs to trialCommand unchangedSince verifies version volumeStoreId volumes waitMs watchedPaths withContainers`.split(/\s+/),
+);
+
+/** Users choose the keys of labels and options, and a spec has Docker's fields. */
+const opaqueFields: ReadonlySet<string> = new Set(["labels", "serviceLabels", "driverOptions", "spec"]);
+
+export function getSkeinVersion(description: NodeDescription | undefined): string | undefined {
+  return description?.engineLabels?.[versionLabel];
+}
+
+export function hasOlderVersion(description: NodeDescription | undefined): boolean {
+  const version = getSkeinVersion(description);
+  return version !== undefined && isOlderMinor(version);
+}
+
+/** Explains why the node must not get this message yet. Returns undefined if the node would act on all of it. */
+export function findUnsupportedWork(description: NodeDescription | undefined, message: unknown): string | undefined {
+  const field = hasOlderVersion(description) ? findNewField(message) : undefined;
+  if (field === undefined) return undefined;
+  const name = description?.hostname;
+  return `${name} runs Skein ${oldestPeerVersion}, which would ignore a part of this work (${field}): upgrade ${name} first, with \`skein machine upgrade\``;
+}
+
+function findNewField(value: unknown): string | undefined {
+  if (typeof value !== "object" || value === null) return undefined;
+  for (const [key, child] of Object.entries(value)) {
+    // An empty field requests nothing.
+    if (opaqueFields.has(key) || child === undefined || child === false || (Array.isArray(child) && child.length === 0))
+      continue;
+    const found = /^[a-z]/.test(key) && !previousFields.has(key) ? key : findNewField(child);
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }

@@ -21,6 +21,7 @@ import { clampControlPlaneMss } from "../host/mss-clamp.ts";
 import type { Logger } from "../log.ts";
 import { type DiskLock, getStatePaths, hasRaftLog, type Identity } from "../state/identity.ts";
 import { IdentityStore } from "../state/identity-store.ts";
+import { keepStateOfPreviousVersion, recordStateFormat, removeExpiredKeptState, removeKeptState } from "../state/kept-state.ts";
 import { newRaftIdentity, withNewRaftKey } from "../state/raft-identity.ts";
 import { moveWorkerDirectory, type WorkerStorage } from "../state/worker-directory.ts";
 import { toAddressFields } from "../swarm/start-member.ts";
@@ -81,6 +82,7 @@ export class Member {
   #worker: WorkerHandle | undefined;
   #workerStorage: WorkerStorage | undefined;
   #rejoinMessage: string | undefined;
+  #formatWrite: Promise<void> = Promise.resolve();
 
   /** `leader` is the address of the last known leader, if any. */
   constructor(identity: Identity, options: MemberOptions, leader?: string) {
@@ -171,6 +173,7 @@ export class Member {
   async run(): Promise<void> {
     if (this.identity.role === "manager" && this.#manager === undefined) {
       await this.#replaceRaftIdIfLogMissing();
+      await keepStateOfPreviousVersion(this.#options.stateDir);
       await this.startManager({ bootstrap: false, waitsForAddress: true }).catch((error: unknown) => {
         if (!this.#rejoinIfLogUnusable(error)) throw error;
       });
@@ -203,6 +206,7 @@ export class Member {
     if (this.#worker !== worker) await this.#worker?.stop(); // A concurrent autolock change may have restarted the worker. In that case, stop the new worker instance too.
     if (handOver) await this.#manager?.transferLeadership();
     await this.#manager?.stop();
+    await this.#formatWrite;
     // Wait for pending identity writes, because the caller may write or remove the identity file next.
     await this.#identity.idle();
   }
@@ -258,6 +262,7 @@ export class Member {
       onReplaced: (address) => this.#runInBackground("step down", () => this.#stepDown(address, raft.id)),
     });
     this.#manager = manager;
+    this.#trackStateFormat(manager);
     if (onCommit !== undefined) manager.store.onCommit(onCommit);
     // Pass leader changes from Raft to the worker, because Raft detects a new leader long before the worker would
     // notice that the old leader is down.
@@ -268,6 +273,7 @@ export class Member {
     this.certificates.watchRootCas(manager.store);
     this.#maintainSessionCertificate(manager);
     if (this.#worker !== undefined) this.#autolock.follow(manager.store);
+    await this.#formatWrite;
     return manager;
   }
 
@@ -335,7 +341,10 @@ export class Member {
     });
     await this.#applyRaftKey();
     // The old log is encrypted with a key that was stored in plaintext.
-    if (isEnablingAutolock) await rm(getStatePaths(this.#options.stateDir).oldRaft, { recursive: true, force: true });
+    if (isEnablingAutolock) {
+      await rm(getStatePaths(this.#options.stateDir).oldRaft, { recursive: true, force: true });
+      await removeKeptState(this.#options.stateDir);
+    }
     if (this.#worker !== undefined && this.#workerStorage !== this.#desiredWorkerStorage()) {
       await this.#worker.stop();
       if (!this.#stopped.signal.aborted) await this.#startWorker();
@@ -474,9 +483,27 @@ export class Member {
   async #expireOldLog(): Promise<void> {
     const { stateDir, clock, log } = this.#options;
     const warn = (error: unknown) => log.warn("failed to delete the old Raft log", { reason: getErrorMessage(error) });
-    for (; ; await waitCoalesced(oldLogCheckMs, this.#stopped.signal))
+    for (; ; await waitCoalesced(oldLogCheckMs, this.#stopped.signal)) {
       if (this.identity.role === "worker" && (await removeExpiredLog(stateDir, clock.now()).catch(warn)) === true)
         log.info("deleted the Raft log of the replaced cluster");
+      if ((await removeExpiredKeptState(stateDir, clock.now()).catch(warn)) === true)
+        log.info("deleted the cluster state from before the upgrade");
+    }
+  }
+
+  #trackStateFormat({ store }: Manager): void {
+    const { stateDir, log } = this.#options;
+    let recorded = 0;
+    const check = (): void => {
+      const format = store.state.cluster()?.format ?? 1;
+      if (format <= recorded) return;
+      recorded = format;
+      this.#formatWrite = this.#formatWrite
+        .then(() => recordStateFormat(stateDir, format))
+        .catch((error: unknown) => log.warn("failed to record the state's format", { reason: getErrorMessage(error) }));
+    };
+    store.onCommit(check);
+    check();
   }
 
   async #stopManager(): Promise<void> {
@@ -485,6 +512,7 @@ export class Member {
     this.#managerStopped.abort();
     await this.#autolock.stop();
     await manager?.stop();
+    await this.#formatWrite;
     this.#roles.record({ kind: "managerStopped" });
   }
 

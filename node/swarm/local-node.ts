@@ -1,4 +1,5 @@
 import type { Duplex } from "node:stream";
+import { readKeptState } from "../state/kept-state.ts";
 import { assertPresent } from "../../base/assert.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
@@ -11,6 +12,7 @@ import type {
   CommitListener,
   InitRequest,
   JoinRequest,
+  KeptState,
   NodeBackend,
   PresumedLeader,
   ReconnectRequest,
@@ -409,6 +411,11 @@ export class SwarmNode implements NodeBackend {
     return membership.kind === "member" && !membership.member.certificates.isExpired
       ? membership.member.manager?.presumedLeader()
       : undefined;
+  }
+
+  async readKeptState(): Promise<KeptState | undefined> {
+    const raft = this.#membership.kind === "member" ? this.#membership.member.identity.raft : undefined;
+    return raft && (await readKeptState(this.#options.stateDir, raft));
   }
 
   appliedRows(): View | undefined {

@@ -1,5 +1,6 @@
 import { ApiError } from "../../../client/api/api.ts";
 import { CliError } from "../../../client/error.ts";
+import type { RollbackPlan } from "../../../model/api/rollback-plan.ts";
 import type { SshAddress } from "../../ssh/address.ts";
 import type { Host } from "../host.ts";
 import type { MaintenanceContext } from "../members.ts";
@@ -24,9 +25,10 @@ export interface FakeServer {
   addresses: readonly string[];
   /** These facts override the defaults. */
   facts: Record<string, string>;
+  rollbackPlan?: RollbackPlan;
 }
 
-export function sourceOf(build: string, version = "0.3.0"): PackageSource {
+export function sourceOf(build: string, version = "0.4.0"): PackageSource {
   return async () => new Map([["amd64", { path: "skein.deb", version, architecture: "amd64", build, sha256: "" }]]);
 }
 
@@ -126,6 +128,20 @@ export class FakeFleet {
       server.build = first;
       this.#restart(server, `install ${server.name} ${first}`);
     }
+    if (script === scripts.stopForRollback) {
+      server.downUntil = Number.POSITIVE_INFINITY;
+      server.facts["rollbackStep"] = first;
+      this.#record(`stop ${server.name}`);
+    }
+    if (script === scripts.startDaemons && server.facts["rollbackStep"]) {
+      server.downUntil = 0;
+      server.facts["rollbackStep"] = "";
+    }
+    if (script === scripts.rollBackManager) {
+      const step = server.facts["rollbackStep"];
+      Object.assign(server, { build: first, facts: {} });
+      this.#restart(server, `${step} ${server.name}`);
+    }
     if (script === scripts.reboot) {
       server.bootId += 1;
       this.#restart(server, `reboot ${server.name}`);
@@ -167,7 +183,7 @@ export class FakeFleet {
       freeKb: 9e6,
       user: "root",
     };
-    const skein = { build, previous, version: build && "0.3.0", nodeId: role === undefined ? "" : name };
+    const skein = { build, previous, version: build && "0.4.0", nodeId: role === undefined ? "" : name };
     const all = { hostname: name, bootId, engine: "20.10.24", time: Date.now() / 1_000, ...system, ...skein, ...facts };
     const lines = Object.entries(all).map(([key, value]) => `${key}=${value}`);
     return [...lines, ...addresses.map((address, index) => `address=eth${index} ${address}/24`)].join("\n");
@@ -203,6 +219,7 @@ export class FakeFleet {
       const Node = { State, Role: role ?? null, NodeID: role === undefined ? "" : name };
       return { Node, ...(role === "manager" && (this.#hasQuorum() ? { Cluster: {} } : { ClusterError: "no leader" })) };
     }
+    if (route === "GET /skein/v1/upgrade/rollback") return server.rollbackPlan;
     if (route === "POST /swarm/unlock") server.isLocked = body.UnlockKey !== this.unlockKey;
     else if (route === "POST /swarm/leave") this.#record(`leave ${name}`);
     else if (route === "POST /swarm/init" || route === "POST /swarm/join") {
@@ -269,7 +286,7 @@ export class FakeFleet {
       Spec: { Labels: labels, Role: role, Availability: availability },
       Description: {
         Hostname: name,
-        Engine: { Labels: { "skein.version": (facts["version"] ?? "0.3.0").replace("~", "-") } },
+        Engine: { Labels: { "skein.version": (facts["version"] ?? "0.4.0").replace("~", "-") } },
       },
       Status: { State: this.#isUp(server) ? "ready" : "down", Addr: addresses[0] },
       ...(role === "manager" && { ManagerStatus }),

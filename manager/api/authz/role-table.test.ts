@@ -68,7 +68,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
   admin: `
     POST /swarm/init       POST /swarm/join          POST /swarm/leave       POST /swarm/update
     GET /swarm/unlockkey   POST /swarm/unlock        POST /skein/v1/join-tokens
-    POST /nodes/{}/update  DELETE /nodes/{}
+    POST /nodes/{}/update  DELETE /nodes/{}  GET /skein/v1/upgrade/rollback
     POST /networks/{}/connect  POST /networks/{}/disconnect  POST /networks/prune
     POST /containers/create    POST /containers/prune        DELETE /containers/{}
     POST /containers/{}/start  POST /containers/{}/stop      POST /containers/{}/restart  POST /containers/{}/kill

@@ -99,7 +99,7 @@ function checkVersions(nodes: readonly Node[]): readonly Problem[] {
       title: `${names.length} of ${nodes.length} nodes do not run Skein ${newest} yet`,
       cause: names.join(", "),
       since: Math.max(...upgraded.map(({ meta }) => meta.createdAt)),
-      command: "apt install skein",
+      command: "skein machine upgrade",
     },
   ];
 }

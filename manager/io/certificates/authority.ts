@@ -9,7 +9,8 @@ import type { IssuedCertificate } from "../../../model/cluster/command.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
 import type { Availability, Role } from "../../../model/node/node.ts";
-import { findVersionProblem } from "../../../model/node/version.ts";
+import { findVersionProblem } from "../../../base/supported-versions.ts";
+import { getSkeinVersion } from "../../../model/node/version.ts";
 import { parseDataPathAddress, parseDescription } from "../../../model/parse/node-message.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { getCallerIdentity } from "../../authz/node-rpc.ts";
@@ -215,7 +216,7 @@ async function registerNode(
   signal: AbortSignal,
 ): Promise<void> {
   const description = request.description?.length ? parseDescription(request.description) : undefined;
-  const problem = description && findVersionProblem("the joining node", description);
+  const problem = description && findVersionProblem("the joining node", getSkeinVersion(description));
   if (problem !== undefined) throw new SkeinError("PRECONDITION", { reason: problem });
   const availability = parseAvailability(request.availability);
   const dataPathAddress = parseDataPathAddress(request.dataPathAddress ?? "");

@@ -5,6 +5,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { NodeQuery } from "../../../model/node/query.ts";
+import { findUnsupportedWork } from "../../../model/node/version.ts";
 import { parseReplyJson } from "../../../model/parse/node-message.ts";
 import { type LeaderPort, runWithTimeout } from "./controller.ts";
 
@@ -15,6 +16,8 @@ export async function runOperation(
   { channel, operation }: { readonly channel: string; readonly operation: object },
   signal: AbortSignal,
 ): Promise<unknown> {
+  const reason = findUnsupportedWork(port.view().node(nodeId)?.description, operation);
+  if (reason !== undefined) throw new SkeinError("PRECONDITION", { reason });
   let stream: Duplex | undefined;
   try {
     stream = await port.openChannel(nodeId, { kind: channel, body: null }, signal);

@@ -1,5 +1,7 @@
 import { SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
+import type { NodeDescription } from "../../../model/node/node.ts";
+import { findUnsupportedWork } from "../../../model/node/version.ts";
 import { parseReplyJson, sanitizeText } from "../../../model/parse/node-message.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 
@@ -11,6 +13,7 @@ export class NodeQueryClient {
   readonly #send: (question: Query) => void;
   readonly #pending = new Map<number, (reply: Reply) => void>();
   #topics: readonly string[] = [];
+  #description: NodeDescription | undefined;
   #lastId = 0;
 
   constructor(send: (question: Query) => void) {
@@ -18,7 +21,8 @@ export class NodeQueryClient {
   }
 
   /** Called with the topics listed in the node's Hello message. */
-  open(topics: readonly string[]): void {
+  open(topics: readonly string[], description?: NodeDescription): void {
+    this.#description = description;
     this.#topics = topics;
   }
 
@@ -28,7 +32,7 @@ export class NodeQueryClient {
   }
 
   /**
-   * Returns the node's reply, which the caller must validate. Throws UNAVAILABLE, BAD_REQUEST, or the signal's reason.
+   * Returns the node's reply, which the caller must validate. Throws UNAVAILABLE, PRECONDITION, BAD_REQUEST, or the signal's reason.
    */
   async sendQuery(topic: string, body: unknown, signal: AbortSignal): Promise<unknown> {
     if (!this.supports(topic)) {
@@ -36,6 +40,8 @@ export class NodeQueryClient {
         reason: `the node does not support ${topic} queries: upgrade skeind on that node`,
       });
     }
+    const reason = findUnsupportedWork(this.#description, body);
+    if (reason !== undefined) throw new SkeinError("PRECONDITION", { reason });
     const id = ++this.#lastId;
     const { promise, resolve } = Promise.withResolvers<Reply>();
     this.#pending.set(id, resolve);

@@ -100,10 +100,10 @@ test("derives a node's heartbeat timeout from its current heartbeat period", () 
 });
 
 test.each([
-  ["0.2.9", true],
+  ["0.3.9", true],
   [undefined, true],
-  ["0.3.0-rc.1", false],
-  ["0.3.0", false],
+  ["0.4.0-rc.1", false],
+  ["0.4.0", false],
 ])("keeps the session of a node with version %s open, and withholds its assignments: %s", (version, isTooOld) => {
   const seen: Observation[] = [];
   const getAssignments = vi.fn(() => ({ own: new Map(), shared: [] }));
@@ -115,7 +115,7 @@ test.each([
   line.emit("data", { hello: { description, topics: ["drain"] } });
   line.emit("data", { describe: { description } });
   const status = isTooOld
-    ? { state: "disconnected", message: expect.stringContaining("all nodes to 0.3 first") }
+    ? { state: "disconnected", message: expect.stringContaining("all nodes to 0.4 first") }
     : { state: "ready" };
   expect(seen).toMatchObject([status, status]);
   expect(line.periods[0]).toBe(1_000);

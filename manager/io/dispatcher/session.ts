@@ -5,7 +5,8 @@ import { limits, times } from "../../../base/limit.ts";
 import { type Generation, isReplacedLeader, toGeneration } from "../../../model/cluster/generation.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { type NodeDescription, type NodeStatus, restartingMessage } from "../../../model/node/node.ts";
-import { findVersionProblem } from "../../../model/node/version.ts";
+import { findVersionProblem } from "../../../base/supported-versions.ts";
+import { getSkeinVersion } from "../../../model/node/version.ts";
 import {
   parseDataPathAddress,
   parseDescription,
@@ -117,10 +118,10 @@ export class Session {
   }
 
   /**
-   * True if the node's version is too old. Such a node gets no assignments or requests. Its session stays open, because
+   * True if the node's version is too old or too new. Such a node gets no assignments or requests. Its session stays open, because
    * its tasks would otherwise be replaced while their containers keep running.
    */
-  get isTooOld(): boolean {
+  get isUnsupported(): boolean {
     return this.#versionProblem !== undefined;
   }
 
@@ -135,7 +136,7 @@ export class Session {
     if (
       stream === undefined ||
       !this.#isHelloAccepted ||
-      this.isTooOld ||
+      this.isUnsupported ||
       this.#isBufferFull ||
       this.#hasEnded ||
       !this.#port.isCaughtUp()
@@ -209,13 +210,13 @@ export class Session {
     this.#stream = undefined;
     const dataPathAddress = parseDataPathAddress(hello.dataPathAddress ?? "");
     const description = readDescription(hello);
-    this.#versionProblem = description && findVersionProblem("this node", description);
+    this.#versionProblem = description && findVersionProblem("this node", getSkeinVersion(description));
     this.#relay = sanitizeText(hello.relay ?? "");
     // A relayed connection comes from the follower's address, so the node keeps its stored address.
     const address = this.#relay === "" ? getAddress(this.#call.getPeer()) : undefined;
     this.#observe(this.#buildNodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
     this.send({ welcome: { ...this.#describeLeader(), nodeId: this.node } });
-    if (!this.isTooOld) this.queryClient.open(hello.topics ?? []);
+    if (!this.isUnsupported) this.queryClient.open(hello.topics ?? [], description);
     if (!hello.inventoryFollows) this.#startAssignments(hello.shelves ?? []);
   }
 

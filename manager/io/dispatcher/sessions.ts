@@ -65,7 +65,7 @@ export class Sessions {
   /** Returns undefined unless the node has a session that can handle requests. */
   get(node: NodeId): Session | undefined {
     const session = this.#sessions.get(node);
-    return session?.isTooOld === true ? undefined : session;
+    return session?.isUnsupported === true ? undefined : session;
   }
 
   /** Closes the session of a node whose heartbeat timed out. The node must register again when it reconnects. */

@@ -2,6 +2,8 @@ import type * as grpc from "@grpc/grpc-js";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { isIpAddress } from "../../../base/ip/address.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { hasOlderVersion } from "../../../model/node/version.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { NotLeaderError } from "../../../proto/grpc-error.ts";
 import { managers } from "../../../proto/rpc.ts";
@@ -60,6 +62,10 @@ export async function addManager(
   const isRegistered = row.manager?.raftId === raftId && row.manager.address === address;
   // Every manager sends this request at startup, including the leader.
   if (nodeId === port.self || (isRegistered && member?.address === address)) return {};
+  if (member === undefined && hasOlderVersion(row.description)) {
+    const reason = `${getHostname(row)} runs an older version of Skein, which cannot read the cluster state: upgrade it before it becomes a manager`;
+    throw new SkeinError("PRECONDITION", { reason });
+  }
   // Skip the connectivity check for a learner. An earlier call has already verified the learner's address, and the
   // state transfer may now be saturating the learner's network link.
   if (!(member?.learner === true && member.address === address))

@@ -1,7 +1,6 @@
-import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createSecureServer } from "node:http2";
-import type { AddressInfo } from "node:net";
+import { promisify } from "node:util";
+import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { checkUpgrade } from "../../../daemon/upgrade-check.ts";
 import { versionLabel } from "../../../model/node/node.ts";
@@ -11,7 +10,7 @@ import { TestCluster, type TestNode } from "../harness/cluster.ts";
 /* test/e2e/upgrade/old-versions.long.ts repeats these cases with the real older builds. */
 
 const cluster = new TestCluster((name, description) =>
-  name === "old" ? { ...description, engineLabels: { [versionLabel]: "0.2.0" } } : description,
+  name === "old" ? { ...description, engineLabels: { [versionLabel]: "0.3.0" } } : description,
 );
 let manager: TestNode;
 let identity: Identity;
@@ -23,12 +22,13 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-/** Like a manager before 0.3, this server speaks HTTP/2 whichever server name the client requests. */
+/** Like a manager before 0.4, this server lacks the method that compares generations. */
 async function startOldManager(): Promise<string> {
-  const server = createSecureServer({ cert: identity.certificate, key: identity.key }).listen(0, "127.0.0.1");
-  onTestFinished(() => void server.close());
-  await once(server, "listening");
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`; // The server listens on TCP.
+  const server = new Server();
+  onTestFinished(() => server.forceShutdown());
+  const keys = [{ cert_chain: Buffer.from(identity.certificate), private_key: Buffer.from(identity.key) }];
+  const port = await promisify(server.bindAsync.bind(server))("127.0.0.1:0", ServerCredentials.createSsl(null, keys));
+  return `127.0.0.1:${port}`;
 }
 
 function writeState(name: string, managers: readonly string[]): string {
@@ -38,11 +38,11 @@ function writeState(name: string, managers: readonly string[]): string {
   return directory;
 }
 
-test("rejects the join of a node with version 0.2, and does not list that node", async () => {
+test("rejects the join of a node with version 0.3, and does not list that node", async () => {
   const { JoinTokens } = (await manager.request("GET", "/swarm")).body;
   const join = { RemoteAddrs: [manager.address], JoinToken: JoinTokens.Worker };
   const { body } = await (await cluster.start("old")).request("POST", "/swarm/join", join);
-  expect(body.message).toMatch(/the joining node runs Skein 0.2.0, .* to 0.3 first/);
+  expect(body.message).toMatch(/the joining node runs Skein 0.3.0, .* to 0.4 first/);
   expect((await manager.request("GET", "/nodes")).body).toHaveLength(1);
 });
 

@@ -1,0 +1,30 @@
+import { precondition } from "../../../base/error.ts";
+import { findUnsupportedWork, hasOlderVersion } from "../../../model/node/version.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { isTerminal } from "../../../model/task/task.ts";
+import { Assigner } from "../../assign/assigner.ts";
+import type { Draft } from "../../store/draft.ts";
+import type { ManagerFeature, ServiceCheck } from "../feature.ts";
+
+export const managerFeature: ManagerFeature = { commands: {}, checkService: requireUpgradedNodes };
+
+/**
+ * Rejects the replacement of a task that relies on something that its node would ignore, such as keeping its data. A node
+ * that is down holds nothing back, and neither restarts nor rollbacks wait.
+ */
+function requireUpgradedNodes(draft: Draft, spec: ServiceSpec, check: ServiceCheck): readonly string[] {
+  const { service, isRollback, context } = check;
+  if (service === undefined || isRollback === true) return [];
+  const olderNodes = [...draft.nodes()].filter(({ status, description }) => status.state === "ready" && hasOlderVersion(description));
+  if (olderNodes.length === 0 || isSame(getRequestedService(service).spec.TaskTemplate, spec.TaskTemplate)) return [];
+  const assigner = new Assigner(() => draft, context.features);
+  for (const task of draft.tasksOfService(service.id)) {
+    const node = olderNodes.find(({ id }) => id === task.nodeId);
+    if (node === undefined || isTerminal(task)) continue;
+    const problem = findUnsupportedWork(node.description, assigner.getAssignments(node.id)?.own.get(`task/${task.id}`));
+    if (problem !== undefined) throw precondition(`failed to update service ${spec.Name}: ${problem}`);
+  }
+  return [];
+}

@@ -1,0 +1,143 @@
+import { omit } from "../../../base/collections.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
+import { isCacheOnlyImage } from "../../../model/image/image.ts";
+import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { listOperations } from "../../../model/operation/operation.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { isCommand } from "../../../model/task/role.ts";
+import { isAssigned, type Task } from "../../../model/task/task.ts";
+import { mayHoldLocalData, servesTasks } from "../../../model/volume/copy-state.ts";
+import { isScratchPath, listSpecMounts } from "../../../model/volume/data-mount.ts";
+
+/* Compares the state that a manager kept before an upgrade with the current state. */
+
+/** Lists the objects of one kind as [ID, name, the part that users change]. */
+type Lister = (view: View) => readonly (readonly [string, string, unknown?])[];
+
+const listers: Readonly<Record<string, Lister>> = {
+  service: (view) => listServices(view).map(({ id, spec }) => [id, spec.Name, spec]),
+  secret: (view) => [...view.secrets()].map(({ id, spec }) => [id, spec.Name, spec.Labels]),
+  // `skein machine` holds its lock during the upgrade, and records the nodes' SSH addresses.
+  config: (view) =>
+    [...view.configs()].flatMap(({ id, spec }) => (spec.Name === "skein-machine-lock" ? [] : [[id, spec.Name, spec.Labels] as const])),
+  node: (view) =>
+    [...view.nodes()].map((node) => [node.id, getHostname(node), { ...node.spec, Labels: omit(node.spec.Labels, ["skein.ssh"]) }]),
+  network: (view) => [...view.networks()].map(({ id, spec }) => [id, spec.Name]),
+  "access for": (view) => [...view.grants()].map(({ id, name, role, stacks }) => [id, name, { role, stacks }]),
+  "backup target": (view) => [...view.backupTargets()].map(({ id, url, credentials }) => [id, id, { url, credentials }]),
+  "alert webhook": (view) => [...view.alerts()].map(({ id }) => [id, id]),
+  image: (view) => [...view.images()].flatMap((image) => (isCacheOnlyImage(image) ? [] : [[image.id, image.id] as const])),
+  certificate: (view) => [...view.certificates()].map(({ id }) => [id, id]),
+  cluster: (view) => [
+    ["spec", "settings", view.cluster()?.spec],
+    ["tokens", "join tokens", [view.cluster()?.joinTokens, view.cluster()?.derivedTokens]],
+    ["oidc", "sign-in", view.cluster()?.oidc],
+    ["encryption", "encryption", view.cluster()?.encryption],
+    ["ingress", "proxy settings", view.ingress()?.settings],
+  ],
+};
+
+export function listRollbackLosses(kept: View, current: View): readonly string[] {
+  const changes = Object.entries(listers).flatMap(([kind, list]) => {
+    const [before, after] = [kept, current].map((view) => new Map(list(view).map((item) => [item[0], item])));
+    return [...new Map([...(after ?? []), ...(before ?? [])])].flatMap(([id, [, name, content]]) => {
+      const later = after?.get(id);
+      if (before?.has(id) !== true) return `${kind} ${name} was added, and is removed`;
+      if (later === undefined) return `${kind} ${name} was removed, and returns`;
+      return isSame(content, later[2]) ? [] : `${kind} ${name}: the changes are undone`;
+    });
+  });
+  return [...changes, ...listServices(kept).flatMap((service) => describeReplacedTasks(service, kept, current))];
+}
+
+/** The kept state lacks the newer tasks, so the nodes remove their containers. */
+function describeReplacedTasks({ id, spec }: Service, kept: View, current: View): readonly string[] {
+  const replaced = [...current.tasksOfService(id)].filter((task) => task.status.state === "running" && kept.task(task.id) === undefined);
+  if (replaced.length === 0) return [];
+  const hasVolumes = replaced.some(({ status }) => (status.anonymousVolumes?.length ?? 0) > 0);
+  return [`service ${spec.Name}: newer tasks are replaced${hasVolumes ? ", and THE DATA IN THEIR ANONYMOUS VOLUMES IS DELETED" : ""}`];
+}
+
+export function listRollbackObstacles(kept: View, current: View): readonly string[] {
+  return [...listClusterObstacles(kept, current), ...new Set(listServices(kept).flatMap((service) => listDataObstacles(service, kept, current)))];
+}
+
+const restoreHint = "Restore the cluster backup from before the upgrade instead";
+
+/** The nodes keep their certificates, keys and Raft IDs, which the kept state must still accept. */
+function listClusterObstacles(kept: View, current: View): readonly string[] {
+  const [before, after] = [kept.cluster(), current.cluster()];
+  const changes = [
+    before?.rootCa.certificate !== (after?.nextRoot ?? after?.rootCa)?.certificate && "the root CA was rotated",
+    !isSame(before?.unlockKeys?.[0], after?.unlockKeys?.[0]) && "the unlock key has changed",
+    !isSame(before?.generation, after?.generation) && "the cluster was recovered",
+  ].flatMap((change) => (change ? `${change} after the upgrade. ${restoreHint}` : []));
+  const nodes = [...current.nodes()].flatMap((node) => {
+    const [name, earlier] = [getHostname(node), kept.node(node.id)];
+    if (earlier === undefined) return `node ${name} joined after the upgrade. Remove it first`;
+    if (node.manager === undefined || node.manager.raftId === earlier.manager?.raftId) return [];
+    return `${name} became a manager after the upgrade. Demote it first`;
+  });
+  const voters = [...kept.nodes()].filter(({ manager }) => manager !== undefined && manager.isNonVoter !== true);
+  const remaining = voters.filter(({ id, manager }) => current.node(id)?.manager?.raftId === manager?.raftId);
+  const quorum = remaining.length * 2 > voters.length ? [] : [`too few of the earlier managers remain for a quorum. ${restoreHint}`];
+  return [...changes, ...nodes, ...quorum];
+}
+
+/** The kept state starts each replica where it was, with the mounts that it had. Its data must still be there. */
+function listDataObstacles(service: Service, kept: View, current: View): readonly string[] {
+  const { Name: name, Labels, TaskTemplate } = getRequestedService(service).spec;
+  const later = current.service(service.id) ?? current.serviceByName(name);
+  const findSwitch = (view: View, row: Service | undefined) =>
+    row && listOperations(view, row).find(({ kind }) => kind === "move" || kind === "restore");
+  const [unfinished, running] = [findSwitch(kept, service), findSwitch(current, later)];
+  if (unfinished) return [`service ${name} would repeat ${unfinished.name}, which was running during the upgrade. ${restoreHint}`];
+  if (running) return [`service ${name}: ${running.name} is running. Wait until it has finished`];
+
+  const mounts = listSpecMounts(TaskTemplate, Labels).filter(({ target }) => !isScratchPath(target));
+  const laterMounts = later === undefined ? [] : listSpecMounts(getRequestedService(later).spec.TaskTemplate);
+  const outdated = `service ${name} would start on outdated data`;
+  const remounted = mounts.flatMap(({ name: source, target }) => {
+    const other = laterMounts.find((mount) => mount.target === target && mount.name !== source);
+    return other === undefined ? [] : `${outdated}: its data at ${target} is in ${other.name} instead of ${source}. Copy the data back, and mount ${source} again`;
+  });
+  if (Labels[volumeAffinityLabel] === "off") return remounted;
+
+  const getName = (id: NodeId): string => getHostname(kept.node(id) ?? current.node(id) ?? {});
+  const describeMove = (from: NodeId, to: string): string => `${outdated} on ${getName(from)}: the data is on ${to}. Move it back first, with \`skein volume move\``;
+  const replacedCopies = mounts.flatMap(({ name: source }) =>
+    [...kept.volumesNamed(source)].filter(mayHoldLocalData).flatMap(({ id, nodeId }) => {
+      const copy = current.volume(id);
+      if (copy !== undefined && servesTasks(copy)) return [];
+      const successor = [...current.volumesNamed(source)].find((other) => other.id !== id && mayHoldLocalData(other));
+      // A copy that was only deleted cannot be mistaken for the current data.
+      return copy === undefined && successor === undefined ? [] : describeMove(nodeId, successor?.hostname ?? "another node");
+    }),
+  );
+  const laterNodes = getReplicaNodes(later === undefined ? [] : current.tasksOfService(later.id));
+  const movedReplicas = [...getReplicaNodes(kept.tasksOfService(service.id))].flatMap(([slot, from]) => {
+    const to = laterNodes.get(slot) ?? from;
+    const isLocal = mounts.some(({ name: source }) => current.volume(volumeId(to, source))?.content !== "remote");
+    return to !== from && isLocal ? describeMove(from, getName(to)) : [];
+  });
+  return [...remounted, ...replacedCopies, ...movedReplicas];
+}
+
+/** Returns the node of the newest task of each slot. */
+function getReplicaNodes(tasks: Iterable<Task>): ReadonlyMap<number, NodeId> {
+  return new Map(
+    [...tasks]
+      .filter((task) => task.slot > 0 && isAssigned(task) && !isCommand(task))
+      .sort((left, right) => left.meta.createdAt - right.meta.createdAt)
+      .flatMap(({ slot, nodeId }) => (nodeId === undefined ? [] : [[slot, nodeId] as const])),
+  );
+}
+
+function listServices(view: View): readonly Service[] {
+  return [...view.services()].filter(({ removedAt, attachedTo }) => (removedAt ?? attachedTo) === undefined);
+}
