@@ -75,7 +75,8 @@ export function createApi(
     capabilities ??= negotiateCapabilities(endpoint, pinnedVersion);
     const daemon = await capabilities;
     // `skein version` must work with every daemon.
-    const problem = daemon.supportsIdempotencyKeys && findVersionProblem(`the daemon at ${endpoint.text}`, daemon.skeinVersion);
+    const problem =
+      daemon.supportsIdempotencyKeys && findVersionProblem(`the daemon at ${endpoint.text}`, daemon.skeinVersion);
     if (problem && path !== "/version") throw new CliError(problem);
     supportsIdempotencyKeys = daemon.supportsIdempotencyKeys;
     if (options.unknownOutcome !== undefined && !supportsIdempotencyKeys)
@@ -85,7 +86,9 @@ export function createApi(
     const error = await toResponseError(response);
     const { skeinVersion } = daemon;
     if (error instanceof ApiError && error.reason === "page not found" && skeinVersion && isOlderMinor(skeinVersion))
-      throw new CliError(`the daemon at ${endpoint.text} runs Skein ${skeinVersion}, which lacks this command: upgrade the cluster with \`skein machine upgrade\``);
+      throw new CliError(
+        `the daemon at ${endpoint.text} runs Skein ${skeinVersion}, which lacks this command: upgrade the cluster with \`skein machine upgrade\``,
+      );
     throw error;
   };
   const send = async (method: string, path: string, options: SendOptions): Promise<IncomingMessage> => {

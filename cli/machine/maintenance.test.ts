@@ -14,7 +14,14 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 function upgrade(fleet: FakeFleet, options: Partial<UpgradeRequest> = {}): Promise<void> {
   const backup = { directory: mkdtempSync(`${directory}/`), recipient: undefined };
-  const defaults = { source: sourceOf("new"), addresses: [], skip: [], allowQuorumLoss: false, backup };
+  const defaults = {
+    source: sourceOf("new"),
+    addresses: [],
+    skip: [],
+    allowQuorumLoss: false,
+    backup,
+    confirm: async () => undefined,
+  };
   return upgradeCluster({ ...fleet.maintenance(), ...defaults, ...options });
 }
 

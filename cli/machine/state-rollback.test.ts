@@ -51,17 +51,26 @@ test.each([
   ["m1 m2 m3", "m2 m3 m1", "restore m1, rejoin m2, restore m3"],
   ["m1 m2 m3", "m2 m3", "rejoin m2, restore m3"],
   ["m1 m2 m3 m4 m5", "m2 m3 m4 m5 m1", "restore m1, rejoin m2, rejoin m3, restore m4, restore m5"],
-])("in %s with %s upgraded, stops those managers and restores the newest bare quorum", async (names, upgraded, steps) => {
-  const fleet = createFleet(names, upgraded);
-  await rollBack(fleet);
-  expect(listSteps(fleet)).toBe(steps);
-  expect(fleet.events.findLastIndex((event) => event.startsWith("stop"))).toBe((upgraded.match(/m/g)?.length ?? 0) - 1);
-});
+])(
+  "in %s with %s upgraded, stops those managers and restores the newest bare quorum",
+  async (names, upgraded, steps) => {
+    const fleet = createFleet(names, upgraded);
+    await rollBack(fleet);
+    expect(listSteps(fleet)).toBe(steps);
+    expect(fleet.events.findLastIndex((event) => event.startsWith("stop"))).toBe(
+      (upgraded.match(/m/g)?.length ?? 0) - 1,
+    );
+  },
+);
 
 test("names the losses of the newest kept state, and changes nothing without a confirmation", async () => {
   const fleet = createFleet("m1 m2 m3", "m2 m3 m1");
   await expect(rollBack(fleet, { confirm: reject })).rejects.toThrow("not confirmed");
-  expect(fleet.output.slice(-3)).toEqual(["The cluster returns to its state of time 2.", "These changes are lost:", "  loss 2"]);
+  expect(fleet.output.slice(-3)).toEqual([
+    "The cluster returns to its state of time 2.",
+    "These changes are lost:",
+    "  loss 2",
+  ]);
   await rollBack(fleet, { confirm: reject, isDryRun: true });
   expect(fleet.events).toEqual([]);
 });
@@ -75,7 +84,9 @@ test("needs no confirmation while the previous version has been the only leader"
 test("changes nothing if an obstacle appears during the prompt", async () => {
   const Obstacles: string[] = [];
   const fleet = createFleet("m1", "m1", { Obstacles });
-  await expect(rollBack(fleet, { confirm: async () => void Obstacles.push("outdated data") })).rejects.toThrow("outdated data");
+  await expect(rollBack(fleet, { confirm: async () => void Obstacles.push("outdated data") })).rejects.toThrow(
+    "outdated data",
+  );
   expect(fleet.events).toEqual([]);
 });
 

@@ -43,7 +43,9 @@ export async function rollBackState(request: StateRollback): Promise<void> {
   const managers = machines.filter(({ facts }) => facts.stateFormat > 0);
   throwIfProblems(
     managers.flatMap((machine) =>
-      needsStateRollback(machine, target) ? [] : `${machine.facts.hostname}: the host has no package of the previous version. Replace --rollback with --version or --package`,
+      needsStateRollback(machine, target)
+        ? []
+        : `${machine.facts.hostname}: the host has no package of the previous version. Replace --rollback with --version or --package`,
     ),
   );
   // A manager deletes its recorded step when it starts, so these managers are as an interrupted rollback left them.
@@ -51,7 +53,8 @@ export async function rollBackState(request: StateRollback): Promise<void> {
   const steps = isResumed ? undefined : await planAndConfirm(request, managers);
   if (request.isDryRun) return;
   await runWithErrorHint(
-    () => "The rollback has stopped, and the managers may be down. Run the same command again with the managers' SSH addresses.",
+    () =>
+      "The rollback has stopped, and the managers may be down. Run the same command again with the managers' SSH addresses.",
     async () => {
       session.log("Stopping the upgraded managers. The containers keep running");
       await runForAllItems([...(steps ?? [])], ([{ host }, step]) => runJob(host, scripts.stopForRollback, [step]));
@@ -73,11 +76,14 @@ async function planAndConfirm(request: StateRollback, managers: readonly Machine
       managers.filter(({ facts }) => facts.rollbackStep !== ""),
       async (machine) => {
         await machine.host.run(scripts.startDaemons, [], { isRepeatable: true });
-        await waitUntil(session, `skeind on ${machine.facts.hostname}`, request.timeoutMs, () => readStatus(machine.host).then(() => undefined));
+        await waitUntil(session, `skeind on ${machine.facts.hostname}`, request.timeoutMs, () =>
+          readStatus(machine.host).then(() => undefined),
+        );
       },
     );
   const first = await plan(request, managers);
-  if (first.keptAt === undefined) session.log("No upgraded manager has been the leader, so the rollback loses no changes");
+  if (first.keptAt === undefined)
+    session.log("No upgraded manager has been the leader, so the rollback loses no changes");
   else {
     session.log(`The cluster returns to its state of ${first.keptAt}.`);
     session.log(first.losses.length === 0 ? "No object has changed since then." : "These changes are lost:");
@@ -88,7 +94,11 @@ async function planAndConfirm(request: StateRollback, managers: readonly Machine
   await request.prepare(managers);
   // The prompt and the uploads take time, in which a replica may have failed over.
   const last = await plan(request, managers);
-  throwIfProblems(last.losses.filter((loss) => !first.losses.includes(loss)).map((loss) => `the cluster has changed meanwhile (${loss}). Run the command again`));
+  throwIfProblems(
+    last.losses
+      .filter((loss) => !first.losses.includes(loss))
+      .map((loss) => `the cluster has changed meanwhile (${loss}). Run the command again`),
+  );
   return last.steps;
 }
 
@@ -96,28 +106,47 @@ async function plan(
   request: StateRollback,
   managers: readonly Machine[],
 ): Promise<{ readonly steps: Steps; readonly losses: readonly string[]; readonly keptAt?: string }> {
-  const results = await Promise.all(managers.map(async (machine) => ({ machine, found: await readPlan(machine).catch(getCliMessage) })));
+  const results = await Promise.all(
+    managers.map(async (machine) => ({ machine, found: await readPlan(machine).catch(getCliMessage) })),
+  );
   const plans = results
     .flatMap(({ machine, found }) => (typeof found === "string" ? [] : { machine, ...found }))
     .sort((left, right) => right.Term - left.Term || right.Index - left.Index);
   const [newest] = plans;
   const isMigrated = managers.some(({ facts }) => facts.stateFormat > 1) || plans.some(({ IsMigrated }) => IsMigrated);
-  const missing = (newest?.UpgradedManagers ?? []).filter(({ ID }) => !request.machines.some(({ facts }) => facts.nodeId === ID));
+  const missing = (newest?.UpgradedManagers ?? []).filter(
+    ({ ID }) => !request.machines.some(({ facts }) => facts.nodeId === ID),
+  );
   throwIfProblems([
-    ...missing.map(({ Hostname }) => `${Hostname}: the rollback needs every upgraded manager. Pass its SSH address, or remove it with \`skein machine rm --force\` if it has failed permanently`),
+    ...missing.map(
+      ({ Hostname }) =>
+        `${Hostname}: the rollback needs every upgraded manager. Pass its SSH address, or remove it with \`skein machine rm --force\` if it has failed permanently`,
+    ),
     ...(isMigrated && newest === undefined
-      ? results.map(({ machine, found }) => `${machine.facts.hostname}: failed to compare the cluster with its earlier state: ${found as string}`)
+      ? results.map(
+          ({ machine, found }) =>
+            `${machine.facts.hostname}: failed to compare the cluster with its earlier state: ${found as string}`,
+        )
       : []),
   ]);
 
   const voters = newest?.Voters ?? request.nodes?.filter(isVoter).length;
-  const untouched = request.machines.filter(({ facts, status }) => facts.stateFormat === 0 && status?.Node.Role === "manager");
-  const candidates = [...new Set([...plans.map(({ machine }) => machine), ...managers])].filter(({ facts }) => facts.hasKeptState);
+  const untouched = request.machines.filter(
+    ({ facts, status }) => facts.stateFormat === 0 && status?.Node.Role === "manager",
+  );
+  const candidates = [...new Set([...plans.map(({ machine }) => machine), ...managers])].filter(
+    ({ facts }) => facts.hasKeptState,
+  );
   // With two managers, either both are needed or one has no vote. Without a count, no manager can be spared.
-  const count = voters === undefined || voters <= 2 ? candidates.length : Math.max(0, Math.floor(voters / 2) + 1 - untouched.length);
+  const count =
+    voters === undefined || voters <= 2
+      ? candidates.length
+      : Math.max(0, Math.floor(voters / 2) + 1 - untouched.length);
   const restored = candidates.slice(0, count);
   if (restored.length + untouched.length <= (voters ?? 1) / 2)
-    throwIfProblems(["too few managers have their state from before the upgrade, which they keep for 14 days. Restore the cluster backup from before the upgrade instead"]);
+    throwIfProblems([
+      "too few managers have their state from before the upgrade, which they keep for 14 days. Restore the cluster backup from before the upgrade instead",
+    ]);
   const steps: Steps = new Map(managers.map((machine) => [machine, restored.includes(machine) ? "restore" : "rejoin"]));
   if (!isMigrated || newest === undefined) return { steps, losses: [] };
 
@@ -138,7 +167,8 @@ function readPlan({ host }: Machine): Promise<RollbackPlan> {
 function waitForLeader({ session, timeoutMs, unlockKey }: StateRollback, { host, facts }: Machine): Promise<void> {
   return waitUntil(session, `skeind on ${facts.hostname}`, timeoutMs, async () => {
     const { Node, Cluster, ClusterError } = await readStatus(host);
-    if (Node.State === "locked" && unlockKey === "") return "the manager is locked. Run `skein swarm unlock` on the host";
+    if (Node.State === "locked" && unlockKey === "")
+      return "the manager is locked. Run `skein swarm unlock` on the host";
     if (Node.State === "locked") await createNodeApi(host).post("/swarm/unlock", { UnlockKey: unlockKey });
     return Cluster === undefined ? (ClusterError ?? `its state is ${Node.State}`) : undefined;
   });

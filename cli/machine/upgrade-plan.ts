@@ -79,7 +79,10 @@ export function checkUpgrade(
 
 export function checkTarget(member: Member, members: readonly Member[], target: UpgradeTarget): readonly string[] {
   if (target !== "previous") return checkPackage(member, target);
-  return [...checkRollback(member), ...(needsInstallation(member, target) ? checkIncludedInLastUpgrade(member, members) : [])];
+  return [
+    ...checkRollback(member),
+    ...(needsInstallation(member, target) ? checkIncludedInLastUpgrade(member, members) : []),
+  ];
 }
 
 /**
@@ -112,7 +115,8 @@ function checkPackage(member: Member, catalog: PackageCatalog): readonly string[
   const found = catalog.get(facts.architecture);
   if (found?.build === facts.build) return [];
   // An upgraded leader reports an older manager as unreachable, because that manager cannot read the log.
-  const isLeftBehind = node.Status.State === "ready" && found !== undefined && isOlderMinor(facts.version, found.version);
+  const isLeftBehind =
+    node.Status.State === "ready" && found !== undefined && isOlderMinor(facts.version, found.version);
   const healthProblem = isLeftBehind ? undefined : describeHealthProblem(node);
   const isInterrupted = facts.isBusy || facts.build === "" || member.status?.Node.State === "locked";
   return [

@@ -53,9 +53,19 @@ export async function upgradeCluster(request: UpgradeRequest): Promise<void> {
   const { session, source } = request;
   session.log("Checking the nodes");
   const specifiedHosts = await inspectHosts(request.addresses.map(request.createHost));
-  if (specifiedHosts.machines.some((machine) => source === "previous" && needsStateRollback(machine, source)) && (await isClusterDown(request, specifiedHosts.machines))) {
+  if (
+    specifiedHosts.machines.some((machine) => source === "previous" && needsStateRollback(machine, source)) &&
+    (await isClusterDown(request, specifiedHosts.machines))
+  ) {
     throwIfProblems(specifiedHosts.problems);
-    await rollBackState({ ...request, target: "previous", machines: specifiedHosts.machines, nodes: undefined, unlockKey: "", prepare: async () => undefined });
+    await rollBackState({
+      ...request,
+      target: "previous",
+      machines: specifiedHosts.machines,
+      nodes: undefined,
+      unlockKey: "",
+      prepare: async () => undefined,
+    });
     if (request.isDryRun) return;
     return rollOut(request, await inspectHosts(specifiedHosts.machines.map(({ host }) => host)));
   }
@@ -140,7 +150,8 @@ async function rollBackManagers(
       await uploadPackage(host, found, (line) => request.session.log(`${facts.hostname}: ${line}`));
       await runJob(host, scripts.prepareUpgrade, [found.build]);
     });
-  const run = async (): Promise<void> => rollBackState({ ...request, ...rollback, unlockKey: await readUnlockKey(cluster), prepare });
+  const run = async (): Promise<void> =>
+    rollBackState({ ...request, ...rollback, unlockKey: await readUnlockKey(cluster), prepare });
   await (request.isDryRun ? run() : withLock(request.session, cluster, "upgrade --rollback", run));
 }
 

@@ -23,7 +23,9 @@ const previousFields: ReadonlySet<string> = new Set(
   replacedBy replaces repository retries runId scratchTask search secretAccessKey seedId service serviceId
   serviceLabels serviceName services siblings signature since slot snapshot snapshotIds source spec sshKey stack
   stagingName standbyId step storedImage swaps tags tail target targetUrl task taskId taskIds tasks text time
-  timeoutMs to trialCommand unchangedSince verifies version volumeStoreId volumes waitMs watchedPaths withContainers`.split(/\s+/),
+  timeoutMs to trialCommand unchangedSince verifies version volumeStoreId volumes waitMs watchedPaths withContainers`.split(
+    /\s+/,
+  ),
 );
 
 /** Users choose the keys of labels and options, and a spec has Docker's fields. */

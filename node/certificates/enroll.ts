@@ -16,8 +16,8 @@ import type { Availability, NodeDescription, Role } from "../../model/node/node.
 import { parseDescription } from "../../model/parse/node-message.ts";
 import { fromServiceError, getRedirect } from "../../proto/grpc-error.ts";
 import { authority } from "../../proto/rpc.ts";
-import { requireSupportedManagers } from "./manager-version.ts";
 import type { Identity } from "../state/identity.ts";
+import { requireSupportedManagers } from "./manager-version.ts";
 
 /** The identity fields that the certificate authority provides. */
 export type IssuedIdentity = Pick<

@@ -18,7 +18,12 @@ export async function requireSupportedManagers(addresses: readonly string[], roo
 
 /** A supported manager denies this call, because it has no certificate. An older manager lacks the method. */
 function isManagerTooOld(address: string, root: string): Promise<boolean> {
-  const settings = { address, credentials: createAnonymousChannel(root), signal: new AbortController().signal, timeoutMs };
+  const settings = {
+    address,
+    credentials: createAnonymousChannel(root),
+    signal: new AbortController().signal,
+    timeoutMs,
+  };
   return callOnce(managers.compareGenerations, {}, settings).then(
     () => false,
     (error: unknown) => isServiceError(error) && error.code === status.UNIMPLEMENTED,

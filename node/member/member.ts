@@ -21,7 +21,12 @@ import { clampControlPlaneMss } from "../host/mss-clamp.ts";
 import type { Logger } from "../log.ts";
 import { type DiskLock, getStatePaths, hasRaftLog, type Identity } from "../state/identity.ts";
 import { IdentityStore } from "../state/identity-store.ts";
-import { keepStateOfPreviousVersion, recordStateFormat, removeExpiredKeptState, removeKeptState } from "../state/kept-state.ts";
+import {
+  keepStateOfPreviousVersion,
+  recordStateFormat,
+  removeExpiredKeptState,
+  removeKeptState,
+} from "../state/kept-state.ts";
 import { newRaftIdentity, withNewRaftKey } from "../state/raft-identity.ts";
 import { moveWorkerDirectory, type WorkerStorage } from "../state/worker-directory.ts";
 import { toAddressFields } from "../swarm/start-member.ts";

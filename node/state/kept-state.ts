@@ -43,7 +43,9 @@ export async function keepStateOfPreviousVersion(stateDir: string): Promise<void
     await syncDirectory(raft);
     await replaceFile(format, "1\n");
   } catch (error) {
-    throw new Error(`failed to keep the cluster state for a rollback in ${kept}: ${getErrorMessage(error)}`, { cause: error });
+    throw new Error(`failed to keep the cluster state for a rollback in ${kept}: ${getErrorMessage(error)}`, {
+      cause: error,
+    });
   }
 }
 
@@ -55,7 +57,10 @@ export async function recordStateFormat(stateDir: string, value: number): Promis
 }
 
 /** Returns undefined if the manager has no kept state. */
-export async function readKeptState(stateDir: string, { key, olderKeys = [] }: RaftIdentity): Promise<KeptState | undefined> {
+export async function readKeptState(
+  stateDir: string,
+  { key, olderKeys = [] }: RaftIdentity,
+): Promise<KeptState | undefined> {
   const { kept } = getPaths(stateDir);
   const stats = await ignoreMissingFile(stat(kept));
   if (stats === undefined) return undefined;

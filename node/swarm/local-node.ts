@@ -1,5 +1,4 @@
 import type { Duplex } from "node:stream";
-import { readKeptState } from "../state/kept-state.ts";
 import { assertPresent } from "../../base/assert.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
@@ -39,6 +38,7 @@ import { explainPortConflict } from "../host/port-conflict.ts";
 import { Member } from "../member/member.ts";
 import type { ContainerNetworkKeeper, StartContainerNetworkKeeper } from "../member/worker-handle.ts";
 import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "../state/identity.ts";
+import { readKeptState } from "../state/kept-state.ts";
 import { getMemoryDirectory } from "../state/memory-directory.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
 import { chooseManagerAddress } from "./choose-remote.ts";

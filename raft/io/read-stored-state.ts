@@ -22,7 +22,9 @@ export async function readStoredState(
   const { base, entries } = combineLogAndSnapshot(recovered, snapshot, { directory, keepEntries: 0 });
   if (snapshot !== undefined) await stateMachine.restore(readSnapshot(store, snapshot.path), keepFrom);
   stateMachine.apply(
-    entries.flatMap((entry) => (entry.kind === "normal" && entry.data.byteLength > 0 && entry.index > keepFrom ? entry : [])),
+    entries.flatMap((entry) =>
+      entry.kind === "normal" && entry.data.byteLength > 0 && entry.index > keepFrom ? entry : [],
+    ),
   );
   const { term, index } = entries.at(-1) ?? base;
   return { term, index };

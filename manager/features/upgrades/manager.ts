@@ -17,7 +17,9 @@ export const managerFeature: ManagerFeature = { commands: {}, checkService: requ
 function requireUpgradedNodes(draft: Draft, spec: ServiceSpec, check: ServiceCheck): readonly string[] {
   const { service, isRollback, context } = check;
   if (service === undefined || isRollback === true) return [];
-  const olderNodes = [...draft.nodes()].filter(({ status, description }) => status.state === "ready" && hasOlderVersion(description));
+  const olderNodes = [...draft.nodes()].filter(
+    ({ status, description }) => status.state === "ready" && hasOlderVersion(description),
+  );
   if (olderNodes.length === 0 || isSame(getRequestedService(service).spec.TaskTemplate, spec.TaskTemplate)) return [];
   const assigner = new Assigner(() => draft, context.features);
   for (const task of draft.tasksOfService(service.id)) {

@@ -24,14 +24,22 @@ const listers: Readonly<Record<string, Lister>> = {
   secret: (view) => [...view.secrets()].map(({ id, spec }) => [id, spec.Name, spec.Labels]),
   // `skein machine` holds its lock during the upgrade, and records the nodes' SSH addresses.
   config: (view) =>
-    [...view.configs()].flatMap(({ id, spec }) => (spec.Name === "skein-machine-lock" ? [] : [[id, spec.Name, spec.Labels] as const])),
+    [...view.configs()].flatMap(({ id, spec }) =>
+      spec.Name === "skein-machine-lock" ? [] : [[id, spec.Name, spec.Labels] as const],
+    ),
   node: (view) =>
-    [...view.nodes()].map((node) => [node.id, getHostname(node), { ...node.spec, Labels: omit(node.spec.Labels, ["skein.ssh"]) }]),
+    [...view.nodes()].map((node) => [
+      node.id,
+      getHostname(node),
+      { ...node.spec, Labels: omit(node.spec.Labels, ["skein.ssh"]) },
+    ]),
   network: (view) => [...view.networks()].map(({ id, spec }) => [id, spec.Name]),
   "access for": (view) => [...view.grants()].map(({ id, name, role, stacks }) => [id, name, { role, stacks }]),
-  "backup target": (view) => [...view.backupTargets()].map(({ id, url, credentials }) => [id, id, { url, credentials }]),
+  "backup target": (view) =>
+    [...view.backupTargets()].map(({ id, url, credentials }) => [id, id, { url, credentials }]),
   "alert webhook": (view) => [...view.alerts()].map(({ id }) => [id, id]),
-  image: (view) => [...view.images()].flatMap((image) => (isCacheOnlyImage(image) ? [] : [[image.id, image.id] as const])),
+  image: (view) =>
+    [...view.images()].flatMap((image) => (isCacheOnlyImage(image) ? [] : [[image.id, image.id] as const])),
   certificate: (view) => [...view.certificates()].map(({ id }) => [id, id]),
   cluster: (view) => [
     ["spec", "settings", view.cluster()?.spec],
@@ -57,14 +65,21 @@ export function listRollbackLosses(kept: View, current: View): readonly string[]
 
 /** The kept state lacks the newer tasks, so the nodes remove their containers. */
 function describeReplacedTasks({ id, spec }: Service, kept: View, current: View): readonly string[] {
-  const replaced = [...current.tasksOfService(id)].filter((task) => task.status.state === "running" && kept.task(task.id) === undefined);
+  const replaced = [...current.tasksOfService(id)].filter(
+    (task) => task.status.state === "running" && kept.task(task.id) === undefined,
+  );
   if (replaced.length === 0) return [];
   const hasVolumes = replaced.some(({ status }) => (status.anonymousVolumes?.length ?? 0) > 0);
-  return [`service ${spec.Name}: newer tasks are replaced${hasVolumes ? ", and THE DATA IN THEIR ANONYMOUS VOLUMES IS DELETED" : ""}`];
+  return [
+    `service ${spec.Name}: newer tasks are replaced${hasVolumes ? ", and THE DATA IN THEIR ANONYMOUS VOLUMES IS DELETED" : ""}`,
+  ];
 }
 
 export function listRollbackObstacles(kept: View, current: View): readonly string[] {
-  return [...listClusterObstacles(kept, current), ...new Set(listServices(kept).flatMap((service) => listDataObstacles(service, kept, current)))];
+  return [
+    ...listClusterObstacles(kept, current),
+    ...new Set(listServices(kept).flatMap((service) => listDataObstacles(service, kept, current))),
+  ];
 }
 
 const restoreHint = "Restore the cluster backup from before the upgrade instead";
@@ -85,7 +100,8 @@ function listClusterObstacles(kept: View, current: View): readonly string[] {
   });
   const voters = [...kept.nodes()].filter(({ manager }) => manager !== undefined && manager.isNonVoter !== true);
   const remaining = voters.filter(({ id, manager }) => current.node(id)?.manager?.raftId === manager?.raftId);
-  const quorum = remaining.length * 2 > voters.length ? [] : [`too few of the earlier managers remain for a quorum. ${restoreHint}`];
+  const quorum =
+    remaining.length * 2 > voters.length ? [] : [`too few of the earlier managers remain for a quorum. ${restoreHint}`];
   return [...changes, ...nodes, ...quorum];
 }
 
@@ -96,7 +112,8 @@ function listDataObstacles(service: Service, kept: View, current: View): readonl
   const findSwitch = (view: View, row: Service | undefined) =>
     row && listOperations(view, row).find(({ kind }) => kind === "move" || kind === "restore");
   const [unfinished, running] = [findSwitch(kept, service), findSwitch(current, later)];
-  if (unfinished) return [`service ${name} would repeat ${unfinished.name}, which was running during the upgrade. ${restoreHint}`];
+  if (unfinished)
+    return [`service ${name} would repeat ${unfinished.name}, which was running during the upgrade. ${restoreHint}`];
   if (running) return [`service ${name}: ${running.name} is running. Wait until it has finished`];
 
   const mounts = listSpecMounts(TaskTemplate, Labels).filter(({ target }) => !isScratchPath(target));
@@ -104,19 +121,24 @@ function listDataObstacles(service: Service, kept: View, current: View): readonl
   const outdated = `service ${name} would start on outdated data`;
   const remounted = mounts.flatMap(({ name: source, target }) => {
     const other = laterMounts.find((mount) => mount.target === target && mount.name !== source);
-    return other === undefined ? [] : `${outdated}: its data at ${target} is in ${other.name} instead of ${source}. Copy the data back, and mount ${source} again`;
+    return other === undefined
+      ? []
+      : `${outdated}: its data at ${target} is in ${other.name} instead of ${source}. Copy the data back, and mount ${source} again`;
   });
   if (Labels[volumeAffinityLabel] === "off") return remounted;
 
   const getName = (id: NodeId): string => getHostname(kept.node(id) ?? current.node(id) ?? {});
-  const describeMove = (from: NodeId, to: string): string => `${outdated} on ${getName(from)}: the data is on ${to}. Move it back first, with \`skein volume move\``;
+  const describeMove = (from: NodeId, to: string): string =>
+    `${outdated} on ${getName(from)}: the data is on ${to}. Move it back first, with \`skein volume move\``;
   const replacedCopies = mounts.flatMap(({ name: source }) =>
     [...kept.volumesNamed(source)].filter(mayHoldLocalData).flatMap(({ id, nodeId }) => {
       const copy = current.volume(id);
       if (copy !== undefined && servesTasks(copy)) return [];
       const successor = [...current.volumesNamed(source)].find((other) => other.id !== id && mayHoldLocalData(other));
       // A copy that was only deleted cannot be mistaken for the current data.
-      return copy === undefined && successor === undefined ? [] : describeMove(nodeId, successor?.hostname ?? "another node");
+      return copy === undefined && successor === undefined
+        ? []
+        : describeMove(nodeId, successor?.hostname ?? "another node");
     }),
   );
   const laterNodes = getReplicaNodes(later === undefined ? [] : current.tasksOfService(later.id));

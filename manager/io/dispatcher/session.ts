@@ -2,10 +2,10 @@ import type * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits, times } from "../../../base/limit.ts";
+import { findVersionProblem } from "../../../base/supported-versions.ts";
 import { type Generation, isReplacedLeader, toGeneration } from "../../../model/cluster/generation.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { type NodeDescription, type NodeStatus, restartingMessage } from "../../../model/node/node.ts";
-import { findVersionProblem } from "../../../base/supported-versions.ts";
 import { getSkeinVersion } from "../../../model/node/version.ts";
 import {
   parseDataPathAddress,

@@ -182,15 +182,15 @@ test("freezing a host also freezes its proxy", async () => {
   await waitUntilRestored();
 });
 
-test("keeps serving routes while one node is downgraded, and after that node is upgraded again", async () => {
+test("keeps serving routes while a worker is downgraded, and after that worker is upgraded again", async () => {
   const previous = await previousSkeind();
   const containers = await runningContainers("shop");
   await expectNoFailedRequest(shop, async () => {
-    await restartWith("m3", previous);
-    expect(findHostProcesses(readProcesses(), lab.host("m3")).agent?.argv.join()).toContain(`skein-${previousCommit}`);
+    await restartWith("w2", previous);
+    expect(findHostProcesses(readProcesses(), lab.host("w2")).agent?.argv.join()).toContain(`skein-${previousCommit}`);
     expect(await runningContainers("shop")).toEqual(containers);
     await updateSite("shop", 3);
-    await restartWith("m3");
+    await restartWith("w2");
   });
   await waitUntilRestored();
 });

@@ -97,7 +97,14 @@ test("upgrades even when the SSH connection is cut and the command is killed", a
 });
 
 test("rolls back to the manually installed build", async () => {
-  expect((await upgrade("--rollback")).code).toBe(0);
+  await lab.sh("m1", "skein network create --driver overlay later");
+  expect(await upgrade("--rollback")).toEqual({
+    code: 1,
+    output: expect.stringMatching(/network later was added[\s\S]*--yes/),
+  });
+  expect(await listUpgradedHosts()).toEqual(lab.hosts);
+  expect((await upgrade("--rollback --yes")).code).toBe(0);
+  expect(await lab.sh("m1", "skein network ls")).not.toContain("later");
   expect(await listUpgradedHosts()).toEqual([]);
 });
 

@@ -11,7 +11,6 @@ import {
 } from "../harness/cluster.ts";
 import { interruptions, stopEngine } from "../harness/reboot.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
-import { previousSkeind } from "../upgrade/previous-version.ts";
 
 /* Reboots hosts and restarts their engines, with one node and with two. Each test continues the previous one. */
 
@@ -38,12 +37,6 @@ const untilReady = (name: string) =>
   });
 const quit = async (name: string, code: number) =>
   await engine("m1", "exec", await findRunning("m1", name), "sh", "-c", `echo ${code} >/code; mv /code /quit`);
-
-async function switchVersion(host: string, skeind?: string): Promise<void> {
-  await lab.stopAgent(host);
-  vi.stubEnv("SKEIN_LAB_SKEIND", skeind);
-  await lab.start(host).finally(() => vi.unstubAllEnvs());
-}
 
 afterAll(() => lab.down());
 
@@ -152,26 +145,6 @@ describe("two nodes", () => {
     for (const name of ["pinned", "db"]) await untilReady(name);
     expect(await Promise.all(["pinned", "db"].map((name) => findRunning("w1", name)))).toEqual(staying);
     expect(await getStartTime()).toBe(startedAt);
-  });
-
-  test("starts the same database under a leader of the previous version", async () => {
-    await switchVersion("m1", await previousSkeind());
-    const container = await findRunning("w1", "db");
-    await interruptions["a power cut"]("w1");
-    await lab.start("w1");
-    expect(await untilRunning("w1", "db")).toBe(container);
-    for (const name of ["pinned", "db"]) await untilReady(name);
-  });
-
-  test("replaces the database on a worker of the previous version", async () => {
-    await switchVersion("m1");
-    await switchVersion("w1", await previousSkeind());
-    await untilReady("db");
-    const container = await findRunning("w1", "db");
-    await stopEngine("w1");
-    await lab.start("w1");
-    expect(await untilRunning("w1", "db")).not.toBe(container);
-    await untilReady("db");
   });
 });
 

@@ -3,8 +3,8 @@ import { cacheDirectory } from "../../../deploy/images/cache.ts";
 import { repositoryRoot } from "../../../deploy/lab/plan.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
 
-/** The commit of the previous release, 0.3.0. Set SKEIN_PREVIOUS_COMMIT to test another commit. */
-export const previousCommit = process.env["SKEIN_PREVIOUS_COMMIT"] ?? "8c35478";
+/** The commit of the previous release, 0.4.0. Set SKEIN_PREVIOUS_COMMIT to test another commit. */
+export const previousCommit = process.env["SKEIN_PREVIOUS_COMMIT"] ?? "72a693a";
 
 const git = ["git", "-C", repositoryRoot];
 const findCommit = (name: string): string[] => [...git, "rev-parse", "--verify", `${name}^{commit}`];
