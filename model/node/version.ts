@@ -28,8 +28,12 @@ const previousFields: ReadonlySet<string> = new Set(
   ),
 );
 
-/** Users choose the keys of labels and options, and a spec has Docker's fields. */
-const opaqueFields: ReadonlySet<string> = new Set(["labels", "serviceLabels", "driverOptions", "spec"]);
+const uncheckedFields: ReadonlySet<string> = new Set([
+  // Users choose the keys of labels and options, and a spec has Docker's fields.
+  ...["labels", "serviceLabels", "driverOptions", "spec"],
+  // These new fields only relax a check that the previous version lacks.
+  ...["ignoredPaths", "isRemote"],
+]);
 
 export function getSkeinVersion(description: NodeDescription | undefined): string | undefined {
   return description?.engineLabels?.[versionLabel];
@@ -52,7 +56,12 @@ function findNewField(value: unknown): string | undefined {
   if (typeof value !== "object" || value === null) return undefined;
   for (const [key, child] of Object.entries(value)) {
     // An empty field requests nothing.
-    if (opaqueFields.has(key) || child === undefined || child === false || (Array.isArray(child) && child.length === 0))
+    if (
+      uncheckedFields.has(key) ||
+      child === undefined ||
+      child === false ||
+      (Array.isArray(child) && child.length === 0)
+    )
       continue;
     const found = /^[a-z]/.test(key) && !previousFields.has(key) ? key : findNewField(child);
     if (found !== undefined) return found;

@@ -9,7 +9,7 @@ import { engine, environment, lab, root, skein, splitLines } from "../e2e/harnes
 import { startSmallLab } from "../e2e/harness/small-lab.ts";
 import { previousSkeind } from "../e2e/upgrade/previous-version.ts";
 
-/* Upgrades a node from 0.2.0, and checks that deploying the same file again restarts only the corrected services. */
+/* Upgrades a node from the previous release, and checks that deploying the same file again restarts nothing. */
 
 const directory = mkdtempSync(`${tmpdir()}/skein-compose-upgrade-`);
 
@@ -20,13 +20,11 @@ function writeProject(): void {
   const project = {
     ...omit(file, ["x-env-file-format"]),
     services: {
-      // In 0.2.0, these two services restart forever.
       ...omit(services, ["cleared", "once"]),
       mounts: { ...services["mounts"], tmpfs: "/mnt/defaults:rw,noexec,size=1m" },
       settings: { ...base, volumes: ["./settings.txt:/settings.txt:ro"] },
       job: { ...base, command: "true", container_name: "migration", restart: "no" },
       dependent: { ...base, depends_on: { job: { condition: "service_completed_successfully" } } },
-      corrected: { ...base, tmpfs: "/run:exec" },
     },
   };
   writeFileSync(`${directory}/compose.yml`, JSON.stringify(project));
@@ -54,7 +52,7 @@ async function listRestartedServices(action: () => Promise<void>): Promise<reado
 let previousCli: string;
 
 beforeAll(async () => {
-  const skeind = await previousSkeind("133b950");
+  const skeind = await previousSkeind();
   previousCli = `${dirname(skeind)}/skein`;
   writeProject();
   vi.stubEnv("SKEIN_LAB_SKEIND", skeind);
@@ -76,12 +74,12 @@ test("restarts nothing during the upgrade, or when the previous CLI deploys agai
   expect(await listRestartedServices(upgrade)).toEqual([]);
 });
 
-test("restarts only the service with a corrected key in the first revision", async () => {
-  expect(await listRestartedServices(deploy)).toEqual(["corrected"]);
+test("restarts nothing when the current CLI deploys again", async () => {
+  expect(await listRestartedServices(deploy)).toEqual([]);
   expect(await skein("m1", "stack", "history", "shop")).toMatch(/^1\b/m);
 });
 
-test("resolves container_name in a container that 0.2.0 has started", async () => {
+test("resolves container_name in a container that the previous release has started", async () => {
   const client = await engine("m1", "ps", "-q", "--filter=name=shop_client");
   expect(await engine("m1", "exec", client, "nslookup", "-type=a", "named_process.")).toMatch(/Name:.*\nAddress/);
 });

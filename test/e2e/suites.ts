@@ -61,7 +61,7 @@ export const extendedSuites: readonly Part[] = [
     config: "overlay-net/io/test/vitest.config.ts",
     files: networkFiles.filter((file) => !isFirewallTest(file)),
   }),
-  suite("upgrade", `upgrade from version ${previousCommit}, and downgrade`, {
+  suite("upgrade", `upgrade from version ${previousCommit}, and rollback`, {
     config: "test/e2e/upgrade.config.ts",
     files: find("test/e2e/upgrade/*.e2e.ts"),
     download: async () => {

@@ -71,7 +71,7 @@ function describeReplacedTasks({ id, spec }: Service, kept: View, current: View)
   if (replaced.length === 0) return [];
   const hasVolumes = replaced.some(({ status }) => (status.anonymousVolumes?.length ?? 0) > 0);
   return [
-    `service ${spec.Name}: newer tasks are replaced${hasVolumes ? ", and THE DATA IN THEIR ANONYMOUS VOLUMES IS DELETED" : ""}`,
+    `service ${spec.Name}: newer tasks are replaced${hasVolumes ? ", and the data in their anonymous volumes is lost" : ""}`,
   ];
 }
 

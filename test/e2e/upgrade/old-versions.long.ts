@@ -8,14 +8,14 @@ import { startSmallLab } from "../harness/small-lab.ts";
 import { previousCommit, previousSkeind } from "./previous-version.ts";
 
 /*
- * Checks the version policy with the real builds of all releases: their state and backups open, their CLIs work, and their
+ * Checks the version policy with the real builds of all releases: their state and backups open, and their
  * live nodes are rejected. Within a group, each test continues from the previous test's state.
  */
 
 const lab = new Lab(`${labName.slice(0, 6)}ov`);
 const directory = mkdtempSync(`${tmpdir()}/skein-old-versions-`);
 const current = "current";
-const upgradePath = "upgrade the CLI and all nodes to 0.3 first";
+const upgradePath = "upgrade the CLI and all nodes to 0.4 first";
 const managerAddress = (): string => `${lab.host("m1").address}:2377`;
 
 async function findSkeind(build: string): Promise<string> {
@@ -98,7 +98,8 @@ describe.each([
   { commit: "6b3cf54", isSupported: false, hasBackups: false },
   { commit: "0495d65", isSupported: false, hasBackups: true },
   { commit: "133b950", isSupported: false, hasBackups: true },
-  { commit: "8c35478", isSupported: true, hasBackups: true },
+  { commit: "8c35478", isSupported: false, hasBackups: true },
+  { commit: previousCommit, isSupported: true, hasBackups: true },
 ])("build $commit", ({ commit, isSupported, hasBackups }) => {
   const readSpec = (): Promise<string> =>
     docker("service inspect -f {{.ID}},{{.Spec.TaskTemplate.ContainerSpec.Env}} shop_web");
@@ -124,7 +125,8 @@ describe.each([
       await docker("swarm leave", "w1");
       await docker("node rm --force w1");
     } else {
-      await expect(skein(current, "service rm shop_web")).rejects.toThrow(upgradePath);
+      // The first build's ping is the same as Docker's.
+      if (commit !== "984c749") await expect(skein(current, "service rm shop_web")).rejects.toThrow(upgradePath);
       await expect(join()).rejects.toThrow(upgradePath);
     }
     await waitForNodes("Ready");
@@ -139,16 +141,17 @@ describe.each([
     expect([await readSpec(), await listContainers()]).toEqual([spec, before]);
   });
 
-  test("has a CLI that works with the current manager", async () => {
+  test("has its stack deployed again, by its own CLI if that is supported", async () => {
+    const cli = isSupported ? commit : current;
     await docker(`exec ${(await listContainers())[0]?.split(",")[0]} touch /data/kept`);
-    await deploy(commit, 2);
+    await deploy(cli, 2);
     await waitForPage();
     expect(await docker(`exec ${(await listContainers())[0]?.split(",")[0]} ls /data`)).toBe("kept");
-    expect(await skein(commit, "service logs shop_web")).toContain("started 2");
+    expect(await skein(cli, "service logs shop_web")).toContain("started 2");
     for (const line of ["service ls", "stack ps shop", "service inspect shop_web"])
-      expect(await skein(commit, line)).toContain("shop_web");
-    expect(await skein(commit, "node ls")).toMatch(/m1 +Ready/);
-    await skein(commit, "stack rm shop");
+      expect(await skein(cli, line)).toContain("shop_web");
+    expect(await skein(cli, "node ls")).toMatch(/m1 +Ready/);
+    await skein(cli, isSupported ? "stack rm shop" : "stack rm --yes shop");
     expect(await docker("service ls -q")).toBe("");
   });
 
@@ -168,7 +171,7 @@ describe.each([
     });
 });
 
-describe("a cluster with version 0.2", () => {
+describe("a cluster with version 0.3", () => {
   const hosts = ["m1", "w1"];
   let containers: readonly string[];
 
@@ -178,11 +181,11 @@ describe("a cluster with version 0.2", () => {
   }
 
   beforeAll(async () => {
-    await createCluster("133b950");
-    await restart("w1", "133b950");
+    await createCluster("8c35478");
+    await restart("w1", "8c35478");
     await join();
     await waitForNodes("Ready Ready");
-    await deploy("133b950", 1);
+    await deploy("8c35478", 1);
     containers = await listContainers(hosts);
     expect(containers).toHaveLength(2);
   });
@@ -191,7 +194,7 @@ describe("a cluster with version 0.2", () => {
     await expect(restart("w1", current)).rejects.toThrow(
       new RegExp(`the manager at ${managerAddress()} .*${upgradePath}`),
     );
-    await restart("w1", "133b950");
+    await restart("w1", "8c35478");
     await waitForNodes("Ready Ready");
     await expectUndisturbed();
   });
@@ -201,22 +204,19 @@ describe("a cluster with version 0.2", () => {
     await waitForNodes("Ready Disconnected");
     expect(await docker("node inspect -f {{.Status.Message}} w1")).toContain(upgradePath);
     await expectUndisturbed();
-    await restart("m1", "133b950");
-    await waitForNodes("Ready Ready");
   });
 
-  test("upgrades through 0.3 without a restarted container", async () => {
-    for (const build of [previousCommit, current])
-      for (const host of hosts) {
-        await restart(host, build);
-        await waitForNodes("Ready Ready");
-        await expectUndisturbed();
-      }
+  test("upgrades that worker through 0.4 without a restarted container", async () => {
+    for (const build of [previousCommit, current]) {
+      await restart("w1", build);
+      await waitForNodes("Ready Ready");
+      await expectUndisturbed();
+    }
     await deploy(current, 2);
   });
 
-  test("restarts and updates services while a dead node with version 0.2 is still listed", async () => {
-    await restart("w1", "133b950");
+  test("restarts and updates services while a dead node with version 0.3 is still listed", async () => {
+    await restart("w1", "8c35478");
     await waitForNodes("Ready Disconnected");
     await docker("swarm update --dispatcher-heartbeat 1s");
     await lab.kill("w1");

@@ -5,7 +5,7 @@ import { Lab } from "../../../deploy/lab/lab.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
 import { environment, eventually, labName, root, splitLines } from "../harness/cluster.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
-import { previousSkeind } from "./previous-version.ts";
+import { previousCommit, previousSkeind } from "./previous-version.ts";
 
 /*
  * Upgrades a cluster with volumes, backups and a password-protected route from build 0495d65, which does not look for
@@ -108,9 +108,11 @@ beforeAll(async () => {
     await skein(`backup run ${stack}_db`);
   });
   await eventually("the route", async () => (await fetchStatuses()) === "200 401 200 401");
-  const intermediate = await previousSkeind();
-  cli = intermediate.replace(/skeind$/, "skein");
-  for (const host of ["m1", "w1"]) await upgrade(host, intermediate);
+  for (const commit of ["8c35478", previousCommit]) {
+    const intermediate = await previousSkeind(commit);
+    cli = intermediate.replace(/skeind$/, "skein");
+    for (const host of ["m1", "w1"]) await upgrade(host, intermediate);
+  }
   cli = `${root}/bin/skein`;
 });
 

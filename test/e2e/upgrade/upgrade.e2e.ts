@@ -224,7 +224,11 @@ test("runs new tasks alongside tasks that the older version started, and passes 
 });
 
 test("does not start the previous version on the migrated state", async () => {
-  await expect(restart("m2", previous)).rejects.toThrow("is not valid JSON");
+  await lab.stopAgent("m2");
+  const { stateDirectory, runDirectory } = lab.host("m2");
+  const flags = ["--state-dir", `${stateDirectory}/skein`, "--socket", `${runDirectory}/previous.sock`];
+  const { code, stdout, stderr } = await lab.exec("m2", [previous, ...flags]);
+  expect([code, stdout + stderr]).toEqual([1, expect.stringContaining("is not valid JSON")]);
   await start("m2", current);
   await waitUntilHealthy();
 });

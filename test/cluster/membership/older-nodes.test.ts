@@ -1,0 +1,100 @@
+import { beforeAll, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
+import { execute } from "../../../manager/control/control.ts";
+import type { ManagerFeature } from "../../../manager/features/feature.ts";
+import { managerFeature } from "../../../manager/features/upgrades/manager.ts";
+import type { LeaderPort } from "../../../manager/io/controller/controller.ts";
+import { runOperation } from "../../../manager/io/controller/node-operations.ts";
+import { NodeQueryClient } from "../../../manager/io/dispatcher/node-queries.ts";
+import { createDraft } from "../../../manager/store/draft.ts";
+import type { State } from "../../../manager/store/state.ts";
+import { type Node, versionLabel } from "../../../model/node/node.ts";
+import { findUnsupportedWork } from "../../../model/node/version.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { loadFixture } from "../../releases/fixture.ts";
+
+/* All nodes of the fixture run the previous version. */
+
+const { signal } = new AbortController();
+let state: State;
+let node: Node;
+
+beforeAll(async () => {
+  ({ state } = await loadFixture("72a693a"));
+  node = assertPresent([...state.nodes()][0], "a node");
+});
+
+/** A feature that has no version check of its own. */
+const newFeature: ManagerFeature = {
+  commands: {},
+  assignments: { extendTask: (_view, _service, _task, item) => ({ ...item, newProtection: true }) },
+};
+
+interface Update {
+  readonly features?: readonly ManagerFeature[];
+  readonly changeNode?: (row: Node) => Node;
+  readonly changeSpec?: (spec: ServiceSpec) => ServiceSpec;
+}
+
+function update({ features = [newFeature], changeNode = (row) => row, changeSpec }: Update): void {
+  const draft = createDraft(state);
+  for (const row of state.nodes()) draft.put("node", changeNode(row));
+  const {
+    id,
+    meta,
+    spec: before,
+  } = getRequestedService(assertPresent(state.serviceByName("anonymous"), "the service"));
+  const spec = changeSpec?.(before) ?? { ...before, TaskTemplate: { ...before.TaskTemplate, ForceUpdate: 9 } };
+  const context = {
+    now: meta.updatedAt,
+    mint: () => asId<never>("new"),
+    voters: [],
+    features: [managerFeature, ...features],
+  };
+  execute(
+    draft,
+    { kind: "updateService", id, version: meta.version, spec, registryAuthFrom: "spec", rollback: false },
+    context,
+  );
+}
+
+test("rejects the replacement of a task whose older node would ignore a new field", () => {
+  expect(() => update({})).toThrow(/runs Skein 0.4, which would ignore .*newProtection.*skein machine upgrade/);
+});
+
+test.each<[string, Update]>([
+  ["the task has no new field", { features: [] }],
+  ["the older node is down", { changeNode: (row) => ({ ...row, status: { ...row.status, state: "down" } }) }],
+  [
+    "the node is upgraded",
+    {
+      changeNode: (row) => ({
+        ...row,
+        description: { ...assertPresent(row.description, "a description"), engineLabels: { [versionLabel]: "0.5.0" } },
+      }),
+    },
+  ],
+  ["it only scales", { changeSpec: (spec) => ({ ...spec, Mode: { Replicated: { Replicas: 2 } } }) }],
+])("accepts an update if %s", (_, options) => {
+  expect(() => update(options)).not.toThrow();
+});
+
+test("sends an older node no query and no operation with a new field", async () => {
+  const sent: unknown[] = [];
+  const client = new NodeQueryClient((question) => sent.push(question));
+  client.open(["volume-usage"], node.description);
+  const message = { volumes: [{ name: "data", newPath: "/srv" }] };
+  await expect(client.sendQuery("volume-usage", message, signal)).rejects.toThrow("newPath");
+  const port = { view: () => state, openChannel: () => sent.push("channel") } as unknown as LeaderPort;
+  await expect(runOperation(port, node.id, { channel: "standby", operation: message }, signal)).rejects.toThrow(
+    "newPath",
+  );
+  expect(sent).toEqual([]);
+});
+
+test("holds nothing back for empty fields or the keys of labels", () => {
+  const message = { names: ["data"], newPaths: [], isNew: false, labels: { custom: "1" } };
+  expect(findUnsupportedWork(node.description, message)).toBeUndefined();
+});

@@ -1,0 +1,132 @@
+import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { omit } from "../../../base/collections.ts";
+import { asId } from "../../../base/id.ts";
+import { listRollbackLosses, listRollbackObstacles } from "../../../manager/features/upgrades/rollback.ts";
+import { createDraft, type Draft } from "../../../manager/store/draft.ts";
+import type { State } from "../../../manager/store/state.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import { keepStateOfPreviousVersion, readKeptState, removeExpiredKeptState } from "../../../node/state/kept-state.ts";
+import { extractFixture, loadFixture, readJson } from "../../releases/fixture.ts";
+
+const directory = mkdtempSync(`${tmpdir()}/skein-kept-`);
+let kept: State;
+
+beforeAll(async () => {
+  kept = (await loadFixture("72a693a")).state;
+});
+afterAll(() => rmSync(directory, { recursive: true }));
+
+test("keeps the state of the previous version once, and deletes it after 14 days", async () => {
+  extractFixture("72a693a", directory, ["m1"]);
+  const stateDir = `${directory}/m1`;
+  const { raft } = readJson(`${stateDir}/identity.json`);
+  await keepStateOfPreviousVersion(stateDir);
+  // As after a compaction.
+  for (const name of readdirSync(`${stateDir}/raft`)) if (name.endsWith(".seg")) rmSync(`${stateDir}/raft/${name}`);
+  await keepStateOfPreviousVersion(stateDir);
+  const { view, keptAt } = assertPresent(await readKeptState(stateDir, raft), "the kept state");
+  expect([...view.services()]).toEqual([...kept.services()]);
+  const dayMs = 24 * 3_600_000;
+  expect(await removeExpiredKeptState(stateDir, keptAt + 13 * dayMs)).toBe(false);
+  expect(await removeExpiredKeptState(stateDir, keptAt + 14 * dayMs + 1)).toBe(true);
+  expect(existsSync(`${stateDir}/raft/before-upgrade`)).toBe(false);
+});
+
+describe("the plan of a rollback", () => {
+  const findService = (name: string) => getRequestedService(assertPresent(kept.serviceByName(name), name));
+
+  /** Starts a newer task of the service on another node. */
+  function reschedule(draft: Draft, name: string): void {
+    const task = assertPresent(
+      kept.tasksOfService(findService(name).id).find(({ status }) => status.state === "running"),
+      "a task",
+    );
+    const other = assertPresent(
+      [...kept.nodes()].find(({ id }) => id !== task.nodeId),
+      "another node",
+    );
+    draft.put("task", {
+      ...task,
+      id: asId("newer"),
+      status: { ...task.status, ...(name === "anonymous" && { anonymousVolumes: ["0".repeat(64)] }) },
+      nodeId: other.id,
+      meta: { ...task.meta, createdAt: task.meta.createdAt + 1e6 },
+    });
+  }
+
+  function listObstaclesAfter(change: (draft: Draft) => void): readonly string[] {
+    const draft = createDraft(kept);
+    change(draft);
+    return listRollbackObstacles(kept, draft);
+  }
+
+  test("is empty if nothing has changed", () => {
+    expect([listRollbackLosses(kept, kept), listRollbackObstacles(kept, kept)]).toEqual([[], []]);
+  });
+
+  test("names removed objects and replaced anonymous volumes", () => {
+    const draft = createDraft(kept);
+    const grant = assertPresent([...kept.grants()][0], "a grant");
+    draft.drop("grant", grant.id);
+    reschedule(draft, "anonymous");
+    expect(listRollbackLosses(kept, draft)).toEqual([
+      `access for ${grant.name} was removed, and returns`,
+      expect.stringMatching(/^service anonymous: newer tasks are replaced, and .*anonymous volumes/),
+    ]);
+  });
+
+  test.each(["moved", "standby", "host-path"])("has an obstacle if the replica of %s runs on another node", (name) => {
+    expect(listObstaclesAfter((draft) => reschedule(draft, name))).toEqual([
+      expect.stringContaining(`service ${name} would start on outdated data`),
+    ]);
+  });
+
+  test("has no obstacle if a service without data runs on another node", () => {
+    expect(listObstaclesAfter((draft) => reschedule(draft, "anonymous"))).toEqual([]);
+  });
+
+  test("has an obstacle if the volume is on another node, and its service was removed", () => {
+    const { id, spec } = findService("saved");
+    const copy = assertPresent(
+      [...kept.volumesNamed(spec.TaskTemplate.ContainerSpec.Mounts?.[0]?.Source ?? "")][0],
+      "the volume",
+    );
+    const obstacles = listObstaclesAfter((draft) => {
+      draft.drop("service", id);
+      draft.drop("volume", copy.id);
+      draft.put("volume", { ...copy, id: `other/${copy.name}`, nodeId: asId("other"), hostname: "other" });
+    });
+    expect(obstacles).toEqual([
+      expect.stringMatching(/^service saved would start on outdated data on \w+: the data is on other/),
+    ]);
+  });
+
+  test("has an obstacle if the service mounts another volume", () => {
+    const service = findService("saved");
+    const { TaskTemplate } = service.spec;
+    const Mounts = (TaskTemplate.ContainerSpec.Mounts ?? []).map((mount) => ({ ...mount, Source: "newer" }));
+    const spec = {
+      ...service.spec,
+      TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Mounts } },
+    };
+    expect(listObstaclesAfter((draft) => draft.put("service", { ...service, spec }))).toEqual([
+      expect.stringContaining("is in newer instead of"),
+    ]);
+  });
+
+  test("has an obstacle if the root CA has changed or a node has joined", () => {
+    const cluster = assertPresent(kept.cluster(), "the cluster");
+    const node = assertPresent([...kept.nodes()][0], "a node");
+    const obstacles = listObstaclesAfter((draft) => {
+      draft.put("cluster", { ...cluster, rootCa: { certificate: "new", key: "" } });
+      draft.put("node", { ...omit(node, ["manager"]), id: asId("new") });
+    });
+    expect(obstacles).toEqual([
+      expect.stringContaining("root CA was rotated"),
+      expect.stringContaining("joined after the upgrade"),
+    ]);
+  });
+});
