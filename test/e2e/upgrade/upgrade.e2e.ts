@@ -1,4 +1,4 @@
-import { mkdtempSync, renameSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
@@ -224,11 +224,11 @@ test("runs new tasks alongside tasks that the older version started, and passes 
 });
 
 test("does not start the previous version on the migrated state", async () => {
-  await lab.stopAgent("m2");
-  const { stateDirectory, runDirectory } = lab.host("m2");
-  const flags = ["--state-dir", `${stateDirectory}/skein`, "--socket", `${runDirectory}/previous.sock`];
-  const { code, stdout, stderr } = await lab.exec("m2", [previous, ...flags]);
-  expect([code, stdout + stderr]).toEqual([1, expect.stringContaining("is not valid JSON")]);
+  const host = lab.host("m2");
+  // The daemon responds to pings before it opens the log, so the start may or may not report the exit.
+  await Promise.allSettled([restart("m2", previous)]);
+  await eventually("skeind to exit", async () => findHostProcesses(readProcesses(), host).agent === undefined);
+  expect(readFileSync(host.skeinLog, "utf8")).toContain("is not valid JSON");
   await start("m2", current);
   await waitUntilHealthy();
 });
