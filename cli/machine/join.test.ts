@@ -157,9 +157,3 @@ test("adds a second server as a non-voter, and warns if it would get a vote", as
   expect(await join(fleet, "b", { packages, cluster, noVote: true })).toEqual([]);
   expect(fleet.server("b")).toMatchObject({ role: "manager", labels: { "skein.voter": "false" } });
 });
-
-test("rejects --no-vote with a version that would give the second manager a vote", async () => {
-  const fleet = new FakeFleet("a b");
-  await expect(join(fleet, "a b", { managerCount: 2, noVote: true })).rejects.toThrow("needs Skein 0.4");
-  expect(fleet.events).toEqual([]);
-});

@@ -99,7 +99,7 @@ test.each([
   },
 );
 
-test("caps the API version in a URL forwarded to an older leader", async () => {
+test("caps the API version in a URL that is forwarded to the leader", async () => {
   const leader = await FakeEndpoint.start();
   leader.manager.put("network", sample.network("n".repeat(25), "front"));
   const paths: string[] = [];

@@ -102,13 +102,6 @@ test("keeps the name reserved for a running task after the service is removed", 
   expect(resolve("db")).toBeUndefined();
 });
 
-test("resolves within the stack after an older manager becomes the leader", () => {
-  create("prod_db", ["shared"]);
-  resolve("db");
-  const older = [...getAssignments()].map(([key, item]) => [key, { ...item, stack: undefined, stackNames: undefined }]);
-  expect(resolve("db", new Map(older))).toEqual([getVirtualIp("prod_db")]);
-});
-
 test("keeps the engine from resolving the stack's names on a shared network", () => {
   create("prod_db", ["front"], { Hostname: "pg{{.Task.Slot}}", Mode: { Replicated: { Replicas: 2 } } });
   const assignments = getAssignments();

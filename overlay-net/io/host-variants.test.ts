@@ -2,7 +2,6 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { prepareOlderNftables } from "../../deploy/setup/older-nftables.ts";
 import { probeFailures } from "../../model/network/doctor.ts";
 import { hasNetworkNamespaces } from "../../test/runner/host.ts";
-import { getNextHop6 } from "../ipam/dual-stack.ts";
 import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-cluster.ts";
 
 const pollOptions = { timeout: 60_000 };
@@ -95,22 +94,6 @@ describe.runIf(hasNetworkNamespaces).each([
     expect(await cluster.request("node1", "127.0.0.1", 8_082)).toBe("10.200.1.1");
     await cluster.at.gatewayTask.sh("ip neighbour flush all");
     expect(await cluster.resolve("gatewayTask", "udp")).toBe(virtualIp);
-  });
-
-  test("removes at startup the reply routes that an older Skein version created", async () => {
-    await cluster.killNode(2);
-    await cluster.at.node2.sh(`
-      nft add table netdev skein
-      for hop in 10.200.0.0 ${getNextHop6(0)}; do
-        ip neighbour add $hop lladdr 02:ee:ff:ff:ff:ff dev mesh0; ip route add default via $hop dev mesh0 onlink table 5077
-      done
-      for family in -4 -6; do ip $family rule add pref 5077 fwmark 0x40000000/0xe0000000 lookup 5077 protocol kernel; done`);
-    await cluster.startNode(2);
-    const state = await cluster.at.node2.sh(
-      "nft list tables; ip rule; ip -6 rule; ip route show table all; ip neighbour",
-    );
-    expect(state).not.toMatch(/netdev|\b5077\b|02:ee:ff/);
-    expect(await cluster.request("client", "10.99.1.2", 8_082)).toBe(clientAddress[4]);
   });
 
   test("restores the routing rules for mesh replies after a network manager has removed them", async () => {

@@ -63,15 +63,6 @@ test("appends Skein's chain after all existing rules when Docker's chains do not
   expect(planForwardRules(["-P INPUT DROP", "-P FORWARD ACCEPT"])).toBeUndefined();
 });
 
-test("removes rules that an older version left in DOCKER-USER", () => {
-  const legacyRule = "-A DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT";
-  const userRule = "-A DOCKER-USER -i mesh0 -s 192.0.2.1/32 -j ACCEPT";
-  const rules = [...docker, skeinJump, ...skeinChain, legacyRule, userRule];
-  expect(planForwardRules(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
-  expect(planForwardRules(rules)).not.toContain("192.0.2.1");
-  expect(planForwardRulesRemoval(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
-});
-
 test("keeps the rules of other programs when Skein's rules are removed", () => {
   const lines = ["*filter", "-D FORWARD -j SKEIN-FORWARD", "-F SKEIN-FORWARD", "-X SKEIN-FORWARD", "COMMIT", ""];
   expect(planForwardRulesRemoval([...docker, skeinJump, ...skeinChain])).toBe(lines.join("\n"));

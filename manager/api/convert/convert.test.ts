@@ -63,21 +63,6 @@ describe("service conversion", () => {
     }
   });
 
-  test("omits stored nameservers that are not IP addresses", () => {
-    const spec = sample.spec("web");
-    const container = { ...spec.TaskTemplate.ContainerSpec, DNSConfig: { Nameservers: ["dns.lan", "9.9.9.9"] } };
-    const stored = { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: container } };
-    const shown = { TaskTemplate: { ContainerSpec: { DNSConfig: { Nameservers: ["9.9.9.9"] } } } };
-    expect(convertService({ ...web, spec: stored, previousSpec: stored })).toMatchObject({
-      Spec: shown,
-      PreviousSpec: shown,
-    });
-    const task = { ...sample.task("task1", web), spec: stored.TaskTemplate };
-    expect(convertTask(task, { networkOf: () => undefined, now: sample.at })).toMatchObject({
-      Spec: shown.TaskTemplate,
-    });
-  });
-
   test("fills unset fields with defaults when requested", () => {
     const { Spec: spec } = convertService(web, { insertDefaults: true });
     const update = {

@@ -76,7 +76,7 @@ describe("service problems", () => {
     ["paused", "The update of web is paused", "skein service rollback web"],
     ["rollback_paused", "The rollback of web is paused", "skein service ps --no-trunc web"],
   ])("describe an update that is in the state %s", (state, title, command) => {
-    const updateStatus = { state, startedAt: sample.at, message: "task failed" };
+    const updateStatus = { state, startedAt: sample.at, message: "paused", failure: { cause: "task failed" } };
     const problems = found((manager) =>
       manager.put("service", { ...web, previousSpec: web.spec, updateStatus } as never),
     );

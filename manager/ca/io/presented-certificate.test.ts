@@ -83,7 +83,7 @@ test("accepts only the node's two most recent certificates", () => {
   expect(() => last.requireLatest(undefined)).not.toThrow();
 });
 
-test("accepts a certificate that was not recorded because the leader ran an older version", () => {
+test("accepts a certificate that is newer than the record of the node", () => {
   const later = now - 100 * dayMs;
   expect(() => present(createExpiredCertificate(current, later)).requireLatest(record(["other"]))).not.toThrow();
   expect(() => present(createExpiredCertificate(previous, later)).requireLatest(record(["other"]))).toThrow(

@@ -1,10 +1,8 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId, type GrantId } from "../../../base/id.ts";
+import type { GrantId } from "../../../base/id.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
-import { versionLabel } from "../../../model/node/node.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
-import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 
 const pipelineGrant = {
   name: "ci",
@@ -53,13 +51,4 @@ test("rejects a session for a grant that was revoked during the sign-in", () => 
   const id = putGrant(leader);
   leader.mustRun({ kind: "removeGrant", id });
   expect(() => signIn(leader, id, "ci:a", "1")).toThrow("sign in again");
-});
-
-test("rejects a grant with claims while a manager runs version 0.3", () => {
-  const { world } = new ScenarioRunner();
-  const nodeId = asId<"node">("m1");
-  const current = assertPresent(world.state.node(nodeId)?.description, "the manager's description");
-  const description = { ...current, engineLabels: { [versionLabel]: "0.3.0" } };
-  world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", description });
-  expect(() => putGrant(world)).toThrow("needs Skein 0.4 on all managers");
 });

@@ -81,12 +81,12 @@ test("limits the number of addresses reserved for stopped containers", () => {
   expect(running.task()).toBeDefined();
 });
 
-test("publishes the ports of a container only while it is running, even if an older version attached the container", () => {
+test("publishes the ports of a container only while it is running", () => {
   const { create, network } = cluster();
   const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
   expect(container.ports()).toEqual([8080]);
   container.report({ isStopped: true });
   expect(container.ports()).toEqual([]);
-  container.report({}); // Simulates a downgrade of the node.
+  container.report({ isStopped: false });
   expect(container.ports()).toEqual([8080]);
 });

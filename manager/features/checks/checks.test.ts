@@ -1,6 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { selectBackends } from "../../../model/task/backends.ts";
@@ -89,19 +88,6 @@ test("applies a changed check to running tasks, unless the same update replaces 
   expect(getProbe()).toEqual({ kind: "tcp", port: 3 });
   run("update db image=db:2 skein.ready.tcp=4");
   expect(getProbe()).toEqual({ kind: "tcp", port: 3 });
-});
-
-test("warns about a node that cannot run checks", () => {
-  const { state } = script.world;
-  const nodeId = asId<"node">("w1");
-  const description = assertPresent(state.node(nodeId)?.description, "a description");
-  const setVersion = (version: string): readonly string[] => {
-    const status = { kind: "nodeStatus", nodeId, state: "ready", message: "" } as const;
-    script.world.observe({ ...status, description: { ...description, engineLabels: { "skein.version": version } } });
-    return getOldNodeWarnings(script.world.state, getService().spec);
-  };
-  expect(setVersion("0.3.0")).toEqual([expect.stringContaining("upgrade w1")]);
-  expect(setVersion("0.4.0-rc.1")).toEqual([]);
 });
 
 test("warns about a set of members without any check", () => {

@@ -22,9 +22,3 @@ test.each([1_023, 1_024, 1_025, 1e9])(
     expect(script.print.task("web.1c")).toMatchObject({ desiredState: "running", startAfter: script.world.now });
   },
 );
-
-test("starts a task even if an older version stored NaN as the task's start time", () => {
-  const script = restartedWith({ desiredState: "ready", startAfter: Number.NaN });
-  script.run("leader");
-  expect(script.print.task("web.1b")?.desiredState).toBe("running");
-});

@@ -1,11 +1,8 @@
 import { afterEach, expect, test, vi } from "vitest";
-import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import type { AssignmentItem } from "../../../model/task/assignment.ts";
-import type { Task } from "../../../model/task/task.ts";
 import { filters } from "../../../scheduler/filter.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { managerFeatures } from "../../control/test/features.ts";
-import { MaskedView, type RowMask } from "../quarantine/masked-view.ts";
 import { computeItems, flattenAssignments } from "./items.ts";
 import { readScenario, replay, run, scenarioFiles } from "./replay.ts";
 import { ScenarioRunner } from "./runner.ts";
@@ -52,21 +49,4 @@ test.each(failures)("does not depend on the wording of the scheduler's messages:
   const withoutReason = (text: string): string => text.replace(/(no suitable node) \([^)]*\)/g, "$1");
   const want = readScenario(file);
   expect(withoutReason(replay(want, {}))).toBe(withoutReason(want));
-});
-
-test.each(failures)("handles pending tasks stored by older versions: %s", (file) => {
-  const seen = new WeakMap<object, object>();
-  const cover: RowMask = {
-    isReadOnly: () => false,
-    maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] {
-      if (table !== "task") return row;
-      // The cast is safe because the table name determines the row type.
-      const { blocked: _, ...status } = (row as Task).status;
-      const previous = seen.get(row) ?? { ...row, status };
-      seen.set(row, previous);
-      return previous as Rows[Name]; // The cast is safe because the row matches the table.
-    },
-  };
-  const want = readScenario(file);
-  expect(replay(want, { wrapView: (state) => new MaskedView(state, cover) })).toBe(want);
 });

@@ -16,7 +16,7 @@ const self: SelfItem = {
   dataPathPort: 4_789,
   wantedRole: "worker",
 };
-const app: NetworkRecord = { kind: "overlay", network: asId("n-app"), vni: 4_097 };
+const app: NetworkRecord = { kind: "overlay", gateway: "10.0.1.1/24", network: asId("n-app"), vni: 4_097 };
 const endpoint = { network: "engine-app", address: "10.0.1.10" };
 
 let directory = "";
@@ -50,6 +50,15 @@ test("uses a file format that is compatible with older Skein versions", async ()
   writeFileSync(file, JSON.stringify(later));
   const after = new AttachmentStore(directory);
   expect([after.self, after.network("engine-other"), [...after.endpoints.keys()]]).toEqual([later.self, other, ["e2"]]);
+});
+
+test("completes a record without a gateway from the assignments", () => {
+  const old = { kind: "overlay", network: "n1", vni: 4_098 };
+  writeFileSync(join(directory, "attachments.json"), JSON.stringify({ networks: { "engine-old": old } }));
+  const store = new AttachmentStore(directory);
+  expect(store.network("engine-old")).toEqual({ ...old, gateway: "" });
+  store.migrate(new Map([["network/n1", { kind: "network", subnet: "10.0.9.0/24", gateway: "10.0.9.1" }]]));
+  expect(store.network("engine-old")).toEqual({ ...old, gateway: "10.0.9.1/24" });
 });
 
 test("does not rewrite the file when an endpoint is removed", async () => {

@@ -46,7 +46,6 @@ const methods = createNetworkDriver(store, {
   remove: noop,
   networkRemoved: noop,
   findNetworkByAddress: (address) => findEngineNetwork(address, assignments),
-  getGatewayAddress: ({ gateway = "10.0.9.1/24" }) => gateway,
   resolver: () => "10.200.3.1",
 });
 const createEndpoint = async (NetworkID: string, Address: string): Promise<unknown> =>
@@ -125,14 +124,6 @@ test("routes egress through the mesh for a container that is on the default brid
     DisableGatewayService: true,
     StaticRoutes: [{ Destination: "10.200.3.1/32", RouteType: 1 }, routeVia("0.0.0.0/1"), routeVia("128.0.0.0/1")],
   });
-});
-
-test("provides a default route on a network whose record was written by an older version", async () => {
-  await store.setNetwork("engine-former", { kind: "overlay", network: asId("n-former"), vni: 4_098 });
-  const call = { NetworkID: "engine-former", EndpointID: "newcomer", SandboxKey: "/run/docker/netns/x" };
-  const Options = { "skein.mesh-address": "10.200.3.22", "skein.interface": "eth" };
-  await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.0.9.20/24" }, Options });
-  expect(await methods["/NetworkDriver.Join"]?.(call)).toMatchObject({ Gateway: "10.0.9.1" });
 });
 
 test("sets up egress for every container when several join concurrently", async () => {

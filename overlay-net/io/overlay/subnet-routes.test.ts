@@ -31,14 +31,19 @@ const errors: unknown[] = [];
 const routes = new SubnetRoutes({
   store,
   getOverlay: () => overlay,
-  getGatewayAddress: () => "10.0.1.1/24",
   log: (_, error) => void errors.push(error),
 });
 
 beforeAll(async () => {
   for (const name of names) execFileSync("ip", ["netns", "add", name]);
   sh("overlay", "ip link set lo up; ip link add br0 up type bridge");
-  await store.setNetwork("engine-id", { kind: "overlay", network, vni: 4_097, moreGateways: ["10.0.2.1/24"] });
+  await store.setNetwork("engine-id", {
+    kind: "overlay",
+    network,
+    vni: 4_097,
+    gateway: "10.0.1.1/24",
+    moreGateways: ["10.0.2.1/24"],
+  });
   for (const [at, address] of addresses.entries()) {
     const peer = `eth0 address ${deriveMac(address)} netns ${prefix}-${address}`;
     sh("overlay", `ip link add port${at} up master br0 type veth peer name ${peer}`);

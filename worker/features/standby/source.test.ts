@@ -83,11 +83,6 @@ describe.runIf(hasMountNamespaces)("a refresh", () => {
     expect(stage).toHaveBeenCalledTimes(roundsMs.length);
   });
 
-  test("sends no estimate to a leader of version 0.3", async () => {
-    const { source } = await createSource([healthy]);
-    expect(await source.stage({ ...operation, maxPauseMs: undefined }, signal)).not.toHaveProperty("expectedPauseMs");
-  });
-
   test.each([
     [starting, "until its first health check has passed"],
     [afterPause, "shorten the health check's interval"],

@@ -98,23 +98,6 @@ test("reports an exit that happened while only skeind was stopped", async () => 
 
 const withTerms = (localRestart: NonNullable<TaskItem["localRestart"]>) => ({ ...createTask(), localRestart });
 
-test.each<[string, TaskItem, true | undefined]>([
-  ["a job", { ...taskWith("t1", {}), desiredState: "complete" }, true],
-  ["a task that has been replaced", withTerms({ isReplaced: true }), true],
-  ["a task with shared data under a 0.3 leader", withTerms({ blockedBy: "externalData" }), true],
-  [
-    "a task with the restart condition none",
-    { ...createTask(), spec: { ...createTask().spec, RestartPolicy: { Condition: "none", MaxAttempts: 0 } } },
-    undefined,
-  ],
-])("reports %s as failed, even if it exits with 0", async (_, task, isInterrupted) => {
-  const node = await run(task);
-  node.restartEngine();
-  await node.harness.untilState("t1", "failed");
-  const report = node.getReport();
-  expect([report?.error, report?.isInterrupted, node.count("start")]).toEqual([interruptedError, isInterrupted, 1]);
-});
-
 test("creates no container while the engine is shutting down", async () => {
   const node = await run(createTask());
   node.engine.shutDown(0);

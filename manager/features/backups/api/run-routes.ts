@@ -252,9 +252,7 @@ async function selectDestination(
   );
   const findObstacle = (node: Node): string | undefined =>
     findNodeObstacle(view, replica, node) ??
-    (supportsBackups(manager, node.id)
-      ? rejectionReasons.get(node.id)
-      : "it is not connected, or its skeind does not support backups");
+    (supportsBackups(manager, node.id) ? rejectionReasons.get(node.id) : "it is not connected");
   const countTasks = ({ id }: Node): number => [...view.tasksOfNode(id)].filter(isLive).length;
   const nodes = requested === undefined ? [...view.nodes()] : [findNode(view, requested)];
   const candidates = nodes

@@ -11,6 +11,7 @@ import { parseJobReport } from "../../../../model/parse/backup/messages.ts";
 import { findProblems } from "../../../api/overview/problem.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { createDraft } from "../../../store/draft.ts";
+import { recordRepositories } from "../../../store/migration/backup-target.ts";
 import { getRepositoryExpectation } from "../known-repositories.ts";
 import { managerFeature } from "../manager.ts";
 import { planCommitChecks } from "../verification.ts";
@@ -99,6 +100,7 @@ describe("known repositories", () => {
       const simulation = withBackup();
       const draft = createDraft(simulation.state);
       draft.put("backupTarget", omit(assertPresent(draft.backupTarget("offsite"), "the target"), ["repositories"]));
+      if (table !== "backupRun") recordRepositories(draft, 0);
       for (const { id } of [...draft.all(table)]) draft.drop(table, id);
       expect(getRepositoryExpectation(draft, assertPresent(simulation.runs[0], "a run")).exists).toBe(true);
     },
@@ -197,10 +199,11 @@ describe("directory targets", () => {
     backUpWithReport(simulation, {});
     const draft = createDraft(simulation.state);
     draft.put("backupTarget", omit(assertPresent(draft.backupTarget("offsite"), "it"), ["repositories", "nodes"]));
+    recordRepositories(draft, 0);
     const list = () => ["w1", "w2"].map((node) => getExpectation(simulation, node, draft).exists);
     expect(list()).toEqual([true, undefined]);
     for (const { id } of simulation.runs) draft.drop("backupRun", id);
-    expect(list()).toEqual([true, true]);
+    expect(list()).toEqual([true, undefined]);
   });
 
   test("requires the repository on every node that has seen the share, and raises no alert", () => {
