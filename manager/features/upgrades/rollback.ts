@@ -69,7 +69,7 @@ function describeReplacedTasks({ id, spec }: Service, kept: View, current: View)
     (task) => task.status.state === "running" && kept.task(task.id) === undefined,
   );
   if (replaced.length === 0) return [];
-  const hasVolumes = replaced.some(({ status }) => (status.anonymousVolumes?.length ?? 0) > 0);
+  const hasVolumes = replaced.some(({ anonymousVolumes = [] }) => anonymousVolumes.length > 0);
   return [
     `service ${spec.Name}: newer tasks are replaced${hasVolumes ? ", and the data in their anonymous volumes is lost" : ""}`,
   ];
