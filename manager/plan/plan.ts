@@ -134,7 +134,9 @@ function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
     if (change.table !== "task" || change.row === undefined) return [];
     const { status, serviceId } = change.row;
     const isBlocked =
-      (isUpdateStep(change.row) || isSuccessor(change.row)) && status.error !== undefined && !isAssigned(change.row);
+      (isUpdateStep(change.row) || isSuccessor(change.row) || change.row.replaces !== undefined) &&
+      status.error !== undefined &&
+      !isAssigned(change.row);
     if (!isBlocked && isReplica(change.row)) return [];
     return status.error === draft.before("task", change.id)?.status.error ? [] : [serviceId];
   });

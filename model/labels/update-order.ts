@@ -1,5 +1,6 @@
 import { invalid } from "../../base/error.ts";
-import { getMode } from "../service/service.ts";
+import { mountsData } from "../service/mount-kind.ts";
+import { getMode, isJob } from "../service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../service/spec.ts";
 import { minAvailableLabel } from "./min-available.ts";
 import { getServiceSettings } from "./settings.ts";
@@ -17,9 +18,25 @@ export function getUpdateOrder(
   const settings = getServiceSettings(spec);
   if (settings.onLost.kind === "fence") return "stop-first";
   // A rollback without an order of its own must not cause downtime that the update avoids.
-  const order = config?.Order || spec.UpdateConfig?.Order;
+  const order = config?.Order || spec.UpdateConfig?.Order || getDefaultOrder(spec);
   if (order === "start-first" || (settings.requiresAllReplicas && !keepsVolumes(spec))) return "start-first";
   return "stop-first";
+}
+
+/**
+ * A service that receives requests starts first, so that no request fails. Any other service may rely on running alone,
+ * like a queue worker, and so may a service with data.
+ */
+function getDefaultOrder(spec: ServiceSpec): NonNullable<UpdateConfig["Order"]> {
+  const { TaskTemplate: task, EndpointSpec } = spec;
+  const hasMeshPort = EndpointSpec?.Ports?.some(({ PublishMode }) => PublishMode !== "host") === true;
+  const receivesRequests = hasMeshPort || getServiceSettings(spec).routes.length > 0;
+  return receivesRequests && !mountsData(task) && !isJob(spec) ? "start-first" : "stop-first";
+}
+
+/** Whether the user has requested start-first. The default start-first gives way to stop-first when there is no room. */
+export function insistsOnStartFirst(spec: ServiceSpec, config: UpdateConfig | undefined): boolean {
+  return (config?.Order || spec.UpdateConfig?.Order) === "start-first" || getServiceSettings(spec).requiresAllReplicas;
 }
 
 /**

@@ -163,7 +163,10 @@ const taskSpec: Field<TaskSpec> = objectSchema<TaskSpec>(
   },
 );
 
-/** As in Docker, a missing parallelism in an update config means 0 (all at once), and the enum fields get defaults. */
+/**
+ * As in Docker, a missing parallelism means 0 (all at once). The order and the failure action stay unset, because their
+ * defaults depend on the service.
+ */
 const updateConfig: Field<UpdateConfig> = withDefaults(
   objectSchema<UpdateConfig>(
     {
@@ -176,7 +179,7 @@ const updateConfig: Field<UpdateConfig> = withDefaults(
     },
     { defaults: {} },
   ),
-  { Parallelism: 0, FailureAction: "pause", MaxFailureRatio: 0, Order: "stop-first" },
+  { Parallelism: 0, MaxFailureRatio: 0 },
 );
 
 export const port: Field<PortConfig> = objectSchema<Omit<PortConfig, "HostIps">>(

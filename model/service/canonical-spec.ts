@@ -59,8 +59,9 @@ function normalizeServiceFields({ Name, Labels, Mode, UpdateConfig, RollbackConf
     mode: getMode(Mode),
     update: normalizeUpdateConfig(UpdateConfig),
     rollback: normalizeUpdateConfig({
+      FailureAction: "pause",
+      ...(UpdateConfig?.Order && { Order: UpdateConfig.Order }),
       ...RollbackConfig,
-      Order: RollbackConfig?.Order || UpdateConfig?.Order || "stop-first",
     }),
   };
 }
@@ -134,14 +135,13 @@ function normalizeContainerSpec(spec: ContainerSpec): object {
   };
 }
 
+/** An order or a failure action that the user has set differs from the default, which depends on the service. */
 function normalizeUpdateConfig(config: UpdateConfig | undefined): object {
   return {
     Parallelism: 1,
     Delay: 0,
-    FailureAction: "pause",
     Monitor: toNanos(times.updateMonitorMs),
     MaxFailureRatio: 0,
-    Order: "stop-first",
     ...config,
   };
 }

@@ -5,6 +5,7 @@ import { getRequestedService } from "../release/hold.ts";
 import { isWithinHostRecovery } from "../task/host-recovery.ts";
 import { isStartFailure } from "../task/start-failure.ts";
 import { compareByAge, isAvailable, type Task } from "../task/task.ts";
+import { getFailureAction } from "./failure-action.ts";
 import { getMonitorMs } from "./monitor-period.ts";
 import type { Service } from "./service.ts";
 import type { UpdateConfig } from "./spec.ts";
@@ -30,7 +31,7 @@ export function isUnderCrashWatch(service: Service, now: Instant): boolean {
  */
 function wouldRemountVolume(service: Service): boolean {
   const { spec, previousSpec } = getRequestedService(service);
-  if (spec.UpdateConfig?.FailureAction !== "rollback" || previousSpec === undefined) return false;
+  if (getFailureAction(spec) !== "rollback" || previousSpec === undefined) return false;
   const mounted = getNodeVolumeSources(spec.TaskTemplate);
   return getNodeVolumeSources(previousSpec.TaskTemplate).some((source) => !mounted.includes(source));
 }

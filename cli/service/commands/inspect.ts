@@ -86,7 +86,8 @@ function formatMaxReplicas(spec: ServiceSpec): readonly string[] {
 function formatUpdateConfig(config: ServiceSpec["UpdateConfig"]): string | undefined {
   if (config === undefined) return undefined;
   const delay = config.Delay === undefined ? "" : `, every ${formatDuration(config.Delay)}`;
-  return `${config.Parallelism} at a time${delay}, ${config.Order || "stop-first"}, on failure ${config.FailureAction ?? "pause"}`;
+  const action = config.FailureAction && `on failure ${config.FailureAction}`;
+  return [`${config.Parallelism} at a time${delay}`, config.Order, action].filter(Boolean).join(", ");
 }
 
 function formatResources(

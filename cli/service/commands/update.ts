@@ -26,8 +26,8 @@ export const update = command({
   examples: [
     ["skein service update --image nginx:1.27 web", "Roll out a new image"],
     [
-      "skein service update --update-order start-first --update-failure-action rollback web",
-      "Configure zero-downtime updates with automatic rollback",
+      "skein service update --update-order start-first --update-failure-action pause web",
+      "Start new tasks first, and keep a failed update for inspection",
     ],
   ],
   next: "run 'skein service rollback NAME' to revert the last update",

@@ -97,13 +97,8 @@ export function buildLogDriver(
   return { Name: name, ...optionalField("Options", omitEmptyLabels(parseKeyValues(values["log-opt"]))) };
 }
 
-const updateDefaults: UpdateConfig = {
-  Parallelism: 1,
-  Monitor: 5e9,
-  FailureAction: "pause",
-  MaxFailureRatio: 0,
-  Order: "stop-first",
-};
+/** Unlike the docker CLI, this leaves the order and the failure action to the managers, unless their flags are set. */
+const updateDefaults: UpdateConfig = { Parallelism: 1, Monitor: 5e9, MaxFailureRatio: 0 };
 
 /** Applies the flags to the update or rollback config. Returns `before` if no flag is set. */
 export function buildUpdateConfig(

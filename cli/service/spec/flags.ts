@@ -36,9 +36,13 @@ const updateConfigFlags = {
   ),
   "update-delay": durationFlag("Delay between updates (default 0s)"),
   "update-monitor": durationFlag("Duration after each task update to monitor for failure (default 5s)"),
-  "update-failure-action": stringFlag('Action on update failure ("pause", "continue", "rollback") (default "pause")'),
+  "update-failure-action": stringFlag(
+    'Action on update failure ("pause", "continue", "rollback") (default "rollback")',
+  ),
   "update-max-failure-ratio": floatFlag("Failure rate to tolerate during an update (default 0)"),
-  "update-order": stringFlag('Update order ("start-first", "stop-first") (default "stop-first")'),
+  "update-order": stringFlag(
+    'Update order ("start-first", "stop-first") (default: start-first with a route or mesh port and no data)',
+  ),
   "rollback-parallelism": uintFlag(
     "Maximum number of tasks rolled back simultaneously (0 to roll back all at once) (default 1)",
   ),
@@ -46,9 +50,7 @@ const updateConfigFlags = {
   "rollback-monitor": durationFlag("Duration after each task rollback to monitor for failure (default 5s)"),
   "rollback-failure-action": stringFlag('Action on rollback failure ("pause", "continue") (default "pause")'),
   "rollback-max-failure-ratio": floatFlag("Failure rate to tolerate during a rollback (default 0)"),
-  "rollback-order": stringFlag(
-    'Rollback order ("start-first", "stop-first") (default: the update order, if no other --rollback-* flag is set)',
-  ),
+  "rollback-order": stringFlag('Rollback order ("start-first", "stop-first") (default: the update order)'),
 };
 
 /** The flags that are common to `service create` and `service update`. */

@@ -263,8 +263,8 @@ function exportUpdateConfig(config: UpdateConfig = {}): object {
   return {
     parallelism: config.Parallelism,
     delay: exportDuration(config.Delay),
-    order: omitDefault(config.Order, "stop-first"),
-    failure_action: omitDefault(config.FailureAction, "pause"),
+    order: config.Order,
+    failure_action: config.FailureAction,
     monitor: exportDuration(config.Monitor),
     max_failure_ratio: omitDefault(config.MaxFailureRatio, 0),
   };

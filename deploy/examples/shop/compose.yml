@@ -10,8 +10,6 @@ services:
       interval: 10s
     deploy:
       replicas: 2
-      update_config: { order: start-first }
-      rollback_config: { order: start-first }
     x-skein:
       http: { host: "${SHOP_HOST:?set it in .env}", port: 8000, tls: "${SHOP_TLS:-auto}" }
       release: { command: python3 migrate.py }

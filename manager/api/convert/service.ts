@@ -3,8 +3,10 @@ import type * as answer from "../../../model/api/responses.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { getStopCause, isStopped } from "../../../model/labels/stopped.ts";
+import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
 import { getStopGraceMs } from "../../../model/service/data-priority.ts";
+import { getFailureAction } from "../../../model/service/failure-action.ts";
 import { findActiveRun } from "../../../model/service/job-run.ts";
 import { getMajority, keepsMajority } from "../../../model/service/members.ts";
 import { getMode, isJob, type Mode, type Service } from "../../../model/service/service.ts";
@@ -18,6 +20,7 @@ import { buildResponse, convertMeta, formatOptionalRfc3339, formatRfc3339, zeroT
 export interface ServiceOptions {
   /** Fill in Docker's defaults where the user gave no value. */
   readonly insertDefaults?: boolean;
+  readonly isForDockerCli?: boolean;
   /** Whether the last update was a no-op. After a no-op update, Docker reports the current spec as `PreviousSpec`. */
   readonly wasLastUpdateNoOp?: boolean;
   /** The service's tasks. Set only if the client requested task counts. */
@@ -28,7 +31,8 @@ export interface ServiceOptions {
 export function convertService(service: Service, options: ServiceOptions = {}): answer.Service {
   const formatSpec = (spec: ServiceSpec): ServiceSpec => {
     const normalizedSpec = withTaskNetworks(spec);
-    return options.insertDefaults ? withDefaults(normalizedSpec) : normalizedSpec;
+    if (options.insertDefaults) return withDefaults(normalizedSpec);
+    return options.isForDockerCli ? withUpdateConfigs(normalizedSpec) : normalizedSpec;
   };
   const { endpoint } = service;
   const { spec } = getRequestedService(service);
@@ -155,10 +159,8 @@ function withDefaults(spec: ServiceSpec): ServiceSpec {
   const { TaskTemplate: task } = spec;
   const update: UpdateConfig = {
     Parallelism: 1,
-    FailureAction: "pause",
     Monitor: 5 * nanosPerSecond,
     MaxFailureRatio: 0,
-    Order: "stop-first",
   };
   return {
     ...spec,
@@ -179,8 +181,27 @@ function withDefaults(spec: ServiceSpec): ServiceSpec {
       Placement: task.Placement ?? {},
     },
     ...(!isJob(spec) && {
-      UpdateConfig: { ...update, ...spec.UpdateConfig },
-      RollbackConfig: { ...update, Order: spec.UpdateConfig?.Order ?? "stop-first", ...spec.RollbackConfig },
+      UpdateConfig: {
+        ...update,
+        FailureAction: getFailureAction(spec),
+        Order: getUpdateOrder(spec, spec.UpdateConfig),
+        ...spec.UpdateConfig,
+      },
+      RollbackConfig: {
+        ...update,
+        FailureAction: "pause",
+        Order: getUpdateOrder(spec, spec.RollbackConfig),
+        ...spec.RollbackConfig,
+      },
     }),
   };
+}
+
+/**
+ * If a service has no update config, any `--update-*` flag of `docker service update` also sends Swarm's order and
+ * failure action, as if the user had chosen them. With a config to start from, the docker CLI changes only that flag's field.
+ */
+function withUpdateConfigs(spec: ServiceSpec): ServiceSpec {
+  const config: UpdateConfig = { Parallelism: 1, MaxFailureRatio: 0 };
+  return isJob(spec) ? spec : { UpdateConfig: config, RollbackConfig: config, ...spec };
 }

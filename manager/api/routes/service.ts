@@ -108,10 +108,12 @@ function withSpecWarnings(
   };
 }
 
-async function getService(manager: ReadBackend, { params, query }: Call): Promise<ApiResponse> {
+async function getService(manager: ReadBackend, { params, query, headers }: Call): Promise<ApiResponse> {
   const insertDefaults = parseStrictBoolean(query, "insertDefaults");
   const service = findService(manager.view(), params["id"] ?? "");
-  return json(200, inspectService(service, { insertDefaults, wasLastUpdateNoOp: manager.wasLastUpdateNoOp(service) }));
+  const isForDockerCli = headers["user-agent"]?.startsWith("Docker-Client/") === true;
+  const wasLastUpdateNoOp = manager.wasLastUpdateNoOp(service);
+  return json(200, inspectService(service, { insertDefaults, isForDockerCli, wasLastUpdateNoOp }));
 }
 
 export async function handleUpdateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {

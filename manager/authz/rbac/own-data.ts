@@ -4,6 +4,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { listConfigs } from "../../../model/release/hold.ts";
+import { getFailureAction } from "../../../model/service/failure-action.ts";
 import type { Service, TaskConfig } from "../../../model/service/service.ts";
 import { findPreview } from "../../../model/stack/preview.ts";
 import { permissionError } from "./errors.ts";
@@ -26,7 +27,7 @@ export function listReachableVolumes(all: View, service: Service): readonly stri
 /** A deployer can make an update fail at will, so the config that the failure restores can still run. */
 function listAutomaticRollbackTarget({ spec, previousSpec, updateStatus }: Service): readonly TaskConfig[] {
   const isUnfinished = updateStatus?.state === "updating" || updateStatus?.state === "paused";
-  return isUnfinished && spec.UpdateConfig?.FailureAction === "rollback" && previousSpec ? [previousSpec] : [];
+  return isUnfinished && getFailureAction(spec) === "rollback" && previousSpec ? [previousSpec] : [];
 }
 
 /** Throws unless the caller may back up and restore these volumes through the service. */

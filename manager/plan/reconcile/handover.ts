@@ -1,6 +1,13 @@
 import type { View } from "../../../model/cluster/view.ts";
 import { isRejectedBy, lacksAddressOn } from "../../../model/task/blocked-reason.ts";
-import { compareStates, isAssigned, isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts";
+import {
+  compareStates,
+  type FilterName,
+  isAssigned,
+  isSuccessor,
+  isTerminal,
+  type Task,
+} from "../../../model/task/task.ts";
 import { addressesPerNode } from "../../../scheduler/filter.ts";
 import { getDemand, getHostPorts, holdsResources } from "../../../scheduler/load.ts";
 import { isUnkillable } from "./stopping.ts";
@@ -45,6 +52,15 @@ export function blocksSchedulingOf(old: Task, next: Task): boolean {
   const getAssignedTasks = getHostPorts(old.ports);
   return isRejectedBy("hostPort", next) && getHostPorts(next.ports).some((port) => getAssignedTasks.includes(port));
 }
+
+/** Whether a task that should run alongside its predecessor waits for something that the predecessor could release. */
+export function lacksRoom(task: Task): boolean {
+  const { blocked } = task.status;
+  if (task.desiredState !== "running" || isAssigned(task) || blocked === undefined) return false;
+  return blocked.kind === "networkFull" || blocked.filters.some((filter) => roomFilters.includes(filter));
+}
+
+const roomFilters: readonly FilterName[] = ["resources", "hostPort", "maxReplicas", "address", "apart"];
 
 /**
  * Whether the successor inherits the old task's resources on its node, and so cannot start until the old task is gone.

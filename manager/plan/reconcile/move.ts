@@ -1,4 +1,5 @@
 import { type Instant, never } from "../../../base/clock.ts";
+import { insistsOnStartFirst } from "../../../model/labels/update-order.ts";
 import { exitedOnItsOwn, isAvailable, isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import { overlapsOnMove } from "../../volume/single-writer.ts";
 import type { Slot } from "../index/slot.ts";
@@ -7,6 +8,7 @@ import { staysWithLocalData } from "./evacuation.ts";
 import { isDisplaced, isUnavoidableLoss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { isOutdated } from "./outdated.ts";
 import { buildReplacement, getRetryTime, isUpdating, markAsUpdateStep, repairSlot, shouldRestart } from "./restart.ts";
+import { needsExclusiveAccess } from "./update-config.ts";
 
 /** The result of reconciling a slot whose task is leaving its node. */
 export interface MoveResult extends ReconcileResult {
@@ -34,7 +36,7 @@ export function move(
   // No user has requested the move from an impaired node, so that move must never stop a task without a replacement.
   const impaired = evaluations.find(({ task, loss }) => task === departingTask && loss === "impaired");
   const isStartFirst =
-    impaired !== undefined || (overlapsOnMove(context.view, context.service) && allowsReplacement(departingTask, slot));
+    impaired !== undefined || (movesStartFirst(slot, context) && allowsReplacement(departingTask, slot));
   if (!isStartFirst && context.disruptionBudget.takeForMove(displacedTasks)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displacedTasks.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isUnavoidableLoss(evaluation))) {
@@ -50,6 +52,15 @@ export function move(
   return isStartFirst
     ? ensureSuccessor(slot, departingTask, otherTasks, context)
     : stopFailedSiblings(slot, otherTasks, context);
+}
+
+/** With the default order, a successor that no node accepts must not hold up a drain. */
+function movesStartFirst({ wanted }: Slot, context: ReconcileContext): boolean {
+  const { spec } = context.service;
+  if (!overlapsOnMove(context.view, context.service)) return false;
+  if (insistsOnStartFirst(spec, spec.UpdateConfig)) return true;
+  const isStuck = (task: Task): boolean => task.replaces !== undefined && task.status.blocked !== undefined;
+  return !needsExclusiveAccess(context) && !wanted.some(isStuck);
 }
 
 /**

@@ -2,6 +2,7 @@ import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum, getMinimum, omit } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { insistsOnStartFirst } from "../../../model/labels/update-order.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
 import { getStableAt } from "../../../model/service/crash-loop.ts";
@@ -24,7 +25,6 @@ import {
   type Task,
   type TaskRestart,
 } from "../../../model/task/task.ts";
-import { getReplicaOrder } from "../../volume/single-writer.ts";
 import type { Slot } from "../index/slot.ts";
 import {
   type Action,
@@ -37,14 +37,14 @@ import {
 import { getNextRestart } from "./backoff.ts";
 import { isTooLateToRollBack, listUnreachableTasks, needsUpdateStatus, type UnreachableTask } from "./closed-ports.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
-import { blocksSchedulingOf, canStopPredecessor } from "./handover.ts";
+import { blocksSchedulingOf, canStopPredecessor, lacksRoom } from "./handover.ts";
 import { findKeptReplica } from "./last-replica.ts";
 import { findLateCrash } from "./late-crash.ts";
-import type { ReconcileContext } from "./loss.ts";
-import { isCompletedOneShot } from "./one-shot.ts";
+import { isCompletedOneShot, isOneShotRun } from "./one-shot.ts";
 import { isOutdated } from "./outdated.ts";
 import { wasRetried } from "./start-retry.ts";
 import { findReadyDeadline } from "./unready.ts";
+import { getOwnUpdateConfig, getUpdateConfig } from "./update-config.ts";
 import { createRepairClock, findPrimarySlot, hasOtherOldTasks, isReachable, sortForUpdate } from "./update-order.ts";
 import { isUpdateTask } from "./update-tasks.ts";
 
@@ -85,7 +85,7 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   const crashed = findLateCrash(input.slots, input);
   if (crashed !== undefined && service.updateStatus !== undefined) {
     const status = omit(service.updateStatus, ["completedAt"]);
-    return { actions: [handleFailure(service, status, getUpdateConfig(input, status), crashed)], wakeAt: never };
+    return { actions: [handleFailure(input, status, getUpdateConfig(input, status), crashed)], wakeAt: never };
   }
   const dirty = sortForUpdate(
     steady.filter((slot) => needsUpdate(slot, input)),
@@ -127,18 +127,18 @@ function advanceUpdate(
   const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status));
   const kept = findKeptReplica(input, config, { dirty, free });
   const failure = findFailure(config, input, { dirty, status, keepsReplica: kept !== undefined });
-  if (failure !== undefined) return { actions: [handleFailure(service, status, config, failure)], wakeAt: never };
+  if (failure !== undefined) return { actions: [handleFailure(input, status, config, failure)], wakeAt: never };
   // Such a task keeps running and would block the update forever, so no failure action or ratio tolerates it.
   const overdue = unreachable.find(({ closed }) => closed.isOverdue === true);
   if (overdue !== undefined) {
     const action = isTooLateToRollBack(service, status.startedAt) ? { FailureAction: "pause" as const } : config;
     const cause = describeClosedPorts(overdue.closed);
-    return { actions: [handleFailure(service, status, action, overdue.task, cause)], wakeAt: never };
+    return { actions: [handleFailure(input, status, action, overdue.task, cause)], wakeAt: never };
   }
   const replicas = slots.flatMap(({ wanted }) => wanted);
   const deadline = findReadyDeadline(input.view, { ...service, updateStatus: status }, created, replicas);
   if (deadline !== undefined && deadline.at <= now)
-    return { actions: [handleFailure(service, status, config, deadline.task, deadline.cause)], wakeAt: never };
+    return { actions: [handleFailure(input, status, config, deadline.task, deadline.cause)], wakeAt: never };
 
   const busyTasks = created.filter((task) => getBusyUntil(task, config) > now);
   const limit = (config.Parallelism ?? 1) === 0 ? never : (config.Parallelism ?? 1) - countRestartingSlots(input);
@@ -218,9 +218,11 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   const upToDateTasks = live.filter((task) => !old.includes(task));
   const survivor = upToDateTasks.find(isUp) ?? upToDateTasks.find(hasRunningState) ?? upToDateTasks[0];
   if (survivor === undefined) return setDesiredStates(findSupersededSuccessors(old), "shutdown");
-  const obstacle = getServiceSettings(service.spec).requiresAllReplicas
-    ? undefined
-    : old.find((task) => blocksSchedulingOf(task, survivor));
+  const config = getUpdateConfig({ service, view }, service.updateStatus);
+  const isInTheWay = (task: Task): boolean =>
+    blocksSchedulingOf(task, survivor) ||
+    (isAssigned(task) && lacksRoom(survivor) && !insistsOnStartFirst(service.spec, getOwnUpdateConfig(service)));
+  const obstacle = getServiceSettings(service.spec).requiresAllReplicas ? undefined : old.find(isInTheWay);
   if (obstacle !== undefined) {
     const { restart } = survivor;
     const count = restart === undefined ? {} : { restart };
@@ -230,7 +232,6 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
     ];
   }
   const surplusTasks = findSurplusTasks(upToDateTasks, survivor);
-  const config = getUpdateConfig({ service, view }, service.updateStatus);
   const mayStop = (task: Task): boolean => {
     if (canTakeOver(survivor, task)) return true;
     // Check the successor's desired state rather than the update order, because the order may have changed since the
@@ -410,7 +411,7 @@ function failedWithinMonitorPeriod(task: Task, config: UpdateConfig): boolean {
 }
 
 function handleFailure(
-  service: ConfiguredService,
+  { service, slots }: UpdateInput,
   status: UpdateStatus,
   config: UpdateConfig,
   task: Task,
@@ -421,7 +422,9 @@ function handleFailure(
     unreadyCause === undefined
       ? `due to failure or early termination of task ${task.id}`
       : `because task ${task.id} is not ready: ${failure.cause}`;
-  const wantsRollback = config.FailureAction === "rollback";
+  const slotTasks = slots.find(({ tasks }) => tasks.includes(task))?.tasks ?? [];
+  const isExempt = service.spec.UpdateConfig?.FailureAction === undefined && isOneShotRun(task, slotTasks, service);
+  const wantsRollback = config.FailureAction === "rollback" && !isExempt;
   const isRollingBack = status.state === "rollback_started";
   const message = `${wantsRollback && isRollingBack ? "rollback" : "update"} paused ${cause}`;
   const state = isRollingBack ? "rollback_paused" : "paused";
@@ -479,12 +482,3 @@ function getRollbackReason({ message }: UpdateStatus): string {
 }
 
 export const rolledBack = "update rolled back";
-
-function getUpdateConfig(
-  { service, view }: Pick<ReconcileContext, "service" | "view">,
-  status: UpdateStatus | undefined,
-): UpdateConfig {
-  const rollback = status?.state === "rollback_started" || status?.state === "rollback_paused";
-  const config = (rollback ? service.spec.RollbackConfig : service.spec.UpdateConfig) ?? {};
-  return { ...config, Order: getReplicaOrder(view, service, config) };
-}

@@ -1,6 +1,7 @@
 import { never } from "../../../base/clock.ts";
 import { type HeldService, isCanaryPhase, isHeld, isReplica } from "../../../model/release/hold.ts";
 import { withoutRetryHint } from "../../../model/release/transitions.ts";
+import { getFailureAction } from "../../../model/service/failure-action.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult } from "../reconcile/action.ts";
 import type { ReconcileContext } from "../reconcile/loss.ts";
@@ -42,7 +43,7 @@ function rollBackAfterFailure(
 ): ReconcileResult {
   const { hold, message } = updateStatus;
   const hasFailed = hold.phase === "release_failed" || hold.phase === "canary_failed";
-  const isDue = hasFailed && spec.UpdateConfig?.FailureAction === "rollback" && hold.isRollbackBlocked !== true;
+  const isDue = hasFailed && getFailureAction(spec) === "rollback" && hold.isRollbackBlocked !== true;
   if (!isDue || previousSpec === undefined) return step;
   const rollBack: Action = {
     kind: "rollBack",

@@ -51,6 +51,16 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: values(/(ContainerSpec|HostConfig)\.Isolation$/, undefined, "default"),
   },
   {
+    subject: "`Order` and `FailureAction` of an update or rollback config that sets neither",
+    swarm: "`stop-first` and `pause`",
+    skein: "absent",
+    reason: "The defaults depend on the service.",
+    matches: anyOf(
+      values(/(Update|Rollback)Config\.Order$/, undefined, "stop-first"),
+      values(/(Update|Rollback)Config\.FailureAction$/, undefined, "pause"),
+    ),
+  },
+  {
     subject: "Some default values in `inspect`",
     swarm: "absent",
     skein:

@@ -3,6 +3,7 @@ import { capitalize } from "../../../../../client/text/table.ts";
 import { parseSchedule } from "../../../../../model/labels/schedule.ts";
 import { getServiceSettings } from "../../../../../model/labels/settings.ts";
 import { isStopped } from "../../../../../model/labels/stopped.ts";
+import { getUpdateOrder } from "../../../../../model/labels/update-order.ts";
 import { countRequiredCanaries, hasSameContainer } from "../../../../../model/release/transitions.ts";
 import { getMode } from "../../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../../model/service/spec.ts";
@@ -102,12 +103,15 @@ export function predictEffect(before: ServiceSpec, after: ServiceSpec): UpdateEf
 }
 
 function describeRollout(before: ServiceSpec, after: ServiceSpec): string {
-  const { Parallelism = 1, Order } = after.UpdateConfig ?? {};
+  const { Parallelism = 1 } = after.UpdateConfig ?? {};
   const hasRelease = getServiceSettings(after).release !== undefined && !hasSameContainer(before, after);
   const hasCanaries = countRequiredCanaries({ spec: after, previousSpec: before }) > 0;
   const parallelismText =
     Parallelism === 0 ? "all tasks at once" : `${Parallelism} ${Parallelism === 1 ? "task" : "tasks"} at a time`;
-  const order = Order === "start-first" ? "starts each new task first" : "stops each old task first";
+  const order =
+    getUpdateOrder(after, after.UpdateConfig) === "start-first"
+      ? "starts each new task first"
+      : "stops each old task first";
   return [
     ...(hasRelease ? ["The release command runs first."] : []),
     ...(hasCanaries ? ["Canary tasks start first, and the update waits for their promotion."] : []),

@@ -307,16 +307,22 @@ function buildPolicyFields(kind: "update" | "rollback"): readonly Field[] {
       name: "order",
       label: "order",
       options: [
+        ["", kind === "update" ? "Automatic" : "Same as the update order"],
         ["stop-first", "Stop the old task first"],
         ["start-first", "Start the new task first"],
       ],
-      ...at(`${key}.Order`, plainText, "stop-first"),
+      ...at(`${key}.Order`, plainText),
     },
     {
       name: "failure-action",
       label: "failure action",
-      options: [["pause", "Pause"], ...rollbackOptions, ["continue", "Continue"]],
-      ...at(`${key}.FailureAction`, plainText, "pause"),
+      options: [
+        ["", `Default (${kind === "update" ? "roll back" : "pause"})`],
+        ["pause", "Pause"],
+        ...rollbackOptions,
+        ["continue", "Continue"],
+      ],
+      ...at(`${key}.FailureAction`, plainText),
     },
     {
       name: "parallelism",

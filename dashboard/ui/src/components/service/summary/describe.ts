@@ -1,4 +1,6 @@
 import { formatDuration } from "../../../../../../client/text/duration.ts";
+import { getUpdateOrder } from "../../../../../../model/labels/update-order.ts";
+import { getFailureAction } from "../../../../../../model/service/failure-action.ts";
 import type {
   Healthcheck,
   Placement,
@@ -6,7 +8,7 @@ import type {
   ResourceReservations,
   RestartPolicy,
   ServiceMode,
-  UpdateConfig,
+  ServiceSpec,
 } from "../../../../../../model/service/spec.ts";
 import { formatBytes, pluralize, quoteShellArgument } from "../../format.ts";
 
@@ -55,17 +57,13 @@ export function describePlacement({
 
 const failureActions = { pause: "pause", continue: "continue", rollback: "roll back" } as const;
 
-export function describeUpdatePolicy({
-  Parallelism = 1,
-  Delay = 0,
-  Order,
-  FailureAction = "pause",
-}: UpdateConfig): string {
+export function describeUpdatePolicy(spec: ServiceSpec): string {
+  const { Parallelism = 1, Delay = 0 } = spec.UpdateConfig ?? {};
   return joinWithCommas(
     Parallelism === 0 ? "All tasks at once" : `${pluralize(Parallelism, "task")} at a time`,
     Delay > 0 && `${formatDuration(Delay)} apart`,
-    Order === "start-first" ? "start first" : "stop first",
-    `${failureActions[FailureAction]} on failure`,
+    getUpdateOrder(spec, spec.UpdateConfig) === "start-first" ? "start first" : "stop first",
+    `${failureActions[getFailureAction(spec)]} on failure`,
   );
 }
 

@@ -127,7 +127,7 @@ export function DeploymentCard({ spec, details }: SpecProps & { readonly details
     Limits: describeResources(Resources?.Limits) || <MutedText />,
     Reservations: describeResources(Resources?.Reservations) || <MutedText />,
     Placement: <Items items={describePlacement(Placement)} empty="No constraints" />,
-    "Update policy": spec.UpdateConfig && describeUpdatePolicy(spec.UpdateConfig),
+    "Update policy": spec.UpdateConfig && describeUpdatePolicy(spec),
     "Restart policy": describeRestartPolicy(RestartPolicy),
   };
   return (
