@@ -17,7 +17,7 @@ describe.each([
     /** Runs the task for this long, and waits for its restart. */
     const crash = (task: string, afterMs: number): void =>
       play(`wait ${afterMs}`, `report web.${task}=failed:1`, "wait 10000");
-    play("nodes w1 w2", `create web ${spec}`, `update web image=web:2 ${change}`);
+    play("nodes w1 w2", `create web onfail=pause ${spec}`.trim(), `update web image=web:2 ${change}`);
     const getState = () => script.world.state.serviceByName("web")?.updateStatus?.state;
     return { play, crash, getState, count: (version: number) => listRunning(version).length };
   }

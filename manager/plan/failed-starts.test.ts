@@ -112,7 +112,7 @@ describe.each([brokenRuntime, readOnlyDisk, missingPath])("after the error '$err
   });
 
   test.each(["history 5", "history 0"])("pauses an update at its first slot if three nodes fail, with %s", (line) => {
-    const cluster = new Cluster(line, "create web replicas=4").break(fault).run("update web image=web:2");
+    const cluster = new Cluster(line, "create web replicas=4 onfail=pause").break(fault).run("update web image=web:2");
     expect(cluster.state.serviceByName("web")?.updateStatus?.state).toBe("paused");
     expect(cluster).toMatchObject({ failureCount: 3, blamedNodes: [] });
     expect(cluster.fewestRunning).toBeGreaterThanOrEqual(3);

@@ -334,7 +334,7 @@ describe("specs sent by real clients", () => {
       Name: "web",
       Labels: {},
       TaskTemplate: { ContainerSpec: { Image: "nginx", Env: ["A=1"] }, ForceUpdate: 0, Runtime: "container" },
-      UpdateConfig: { Parallelism: 0, FailureAction: "pause", MaxFailureRatio: 0, Order: "start-first" },
+      UpdateConfig: { Parallelism: 0, MaxFailureRatio: 0, Order: "start-first" },
       Mode: { Replicated: { Replicas: 5 } },
       EndpointSpec: { Mode: "vip" },
     });

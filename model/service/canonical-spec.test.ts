@@ -59,7 +59,7 @@ const equivalentCases: readonly (readonly [what: string, before: ServiceSpec, af
   [
     "explicit update config defaults",
     spec({}),
-    spec({ UpdateConfig: { Parallelism: 1, FailureAction: "pause", Monitor: 5e9, Order: "stop-first" } }),
+    spec({ UpdateConfig: { Parallelism: 1, Monitor: 5e9 } }),
   ],
   ["an explicit replica count of 1", spec({}), spec({ Mode: { Replicated: { Replicas: 1 } } })],
   [

@@ -98,7 +98,7 @@ test("dates an outage from the failure of the last task that ran for a minute", 
 });
 
 test("reports an outage while an update is paused", () => {
-  after("create web replicas=2", "work", "update web image=web:2", "work");
+  after("create web replicas=2 onfail=pause", "work", "update web image=web:2", "work");
   expect(after("report web.1b=failed:1")).toEqual(["The update of web is paused"]);
   expect(after("report web.2a=failed:1")).toContain("web is not running");
 });

@@ -65,6 +65,7 @@ const operations = {
   },
   pausedUpdate: {
     start(cluster) {
+      cluster.update("onfail=pause");
       operations.release.start(cluster);
       cluster.settle().endRelease("failed");
     },
@@ -239,7 +240,7 @@ test("a release command that is being prepared waits for a restore that was requ
 test("a move is rejected if the constraints of the serving spec exclude the target", () => {
   const cluster = createCluster({ hasVolumes: true });
   cluster.update("constraint=node.hostname==w1");
-  cluster.wait(120_000).update("constraint=none", "image=db:2", "skein.release.command=migrate");
+  cluster.wait(120_000).update("constraint=none", "onfail=pause", "image=db:2", "skein.release.command=migrate");
   cluster.settle().endRelease("failed");
   expect(() => operations.move.start(cluster)).toThrow(/constraints of the version that is still running exclude w2/);
 });

@@ -100,7 +100,7 @@ describe("a service with data", () => {
   });
 
   test("keeps an upgrade that recovered after its deploy had failed", async () => {
-    const db = `image=db:2 ${data}`;
+    const db = `image=db:2 onfail=pause ${data}`;
     await cluster.deploy({ db: data, web: "" });
     await cluster.admin.deploy({ db, web: "" });
     await cluster.wait(1);

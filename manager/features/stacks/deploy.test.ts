@@ -222,7 +222,7 @@ describe("release commands with the same image", () => {
 
   test("let the rollout continue after a manual fix of the second command", async () => {
     await cluster.deploy(file(1));
-    await cluster.deploy(file(2, "skein.release.command=false"));
+    await cluster.deploy(file(2, "skein.release.command=false onfail=pause"));
     cluster.updateService("admin", "skein.release.command=seed");
     await cluster.wait(30);
     expect(cluster.getService("web").updateStatus?.state).toBe("completed");
