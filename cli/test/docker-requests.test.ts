@@ -75,9 +75,22 @@ describe("skein matches docker's recorded requests", () => {
     });
     const recorded = golden[name] ?? [];
     if (line.args[0] === "stack" && line.args[1] === "deploy") expectSameObjects(sent, recorded);
-    else expect(sent).toEqual(recorded);
+    else expect(sent).toEqual(withoutSwarmDefaults(recorded, line.args));
   });
 });
+
+/** docker fills in Swarm's order and failure action. Skein leaves them to the managers. */
+function withoutSwarmDefaults(recorded: readonly RecordedRequest[], args: readonly string[]): unknown {
+  const clean = (kind: string, { Order, FailureAction, ...config }: Json): Json => ({
+    ...config,
+    ...((Order !== "stop-first" || args.includes(`--${kind}-order`)) && { Order }),
+    ...((FailureAction !== "pause" || args.includes(`--${kind}-failure-action`)) && { FailureAction }),
+  });
+  return JSON.parse(JSON.stringify(recorded), (key, value) => {
+    const kind = /^(Update|Rollback)Config$/.exec(key)?.[1]?.toLowerCase();
+    return kind === undefined || value === null ? value : clean(kind, value);
+  });
+}
 
 describe.runIf(hasDocker)("docker still matches the recorded requests", () => {
   test.each(commandLines.map((line) => [line.name, line] as const))("%s", async (name, line) => {

@@ -79,7 +79,7 @@ describe("service conversion", () => {
         RestartPolicy: { Condition: "any", Delay: 5_000_000_000, MaxAttempts: 0 },
         Placement: {},
       },
-      UpdateConfig: update,
+      UpdateConfig: { ...update, FailureAction: "rollback" },
       RollbackConfig: update,
     });
     const status = sample.spec("web", { UpdateConfig: { Parallelism: 0, Order: "start-first" } });

@@ -21,7 +21,7 @@ export function checkWrittenService(view: View, entry: PlannedService, service: 
       kind: "failed",
       cause: rollback.stage === "release" ? "release" : "update",
       message: `the update failed and was rolled back: ${describeUpdateFailure(service.updateStatus?.message ?? rollback.cause, rollback)}`,
-      taskId: rollback.taskId,
+      taskId: rollback.taskId ?? service.updateStatus?.failedHold?.releaseTaskId,
     }
   );
 }

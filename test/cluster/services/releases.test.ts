@@ -33,7 +33,7 @@ function deploy(via: TestNode, version: number, settings: string, flags = "--tim
     image: busybox
     environment: { VERSION: "${version}" }
     depends_on: [db]
-    deploy: { replicas: 2, update_config: { monitor: 1ms } }
+    deploy: { replicas: 2, update_config: { monitor: 1ms, failure_action: pause } }
     x-skein: { ${settings} }
 `;
   writeFileSync(`${cluster.directory}/compose.yml`, file);

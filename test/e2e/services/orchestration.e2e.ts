@@ -147,7 +147,7 @@ test("rolls back a failed update without restarting the tasks that were not yet 
 });
 
 test("keeps all old tasks running and reports the error when the new image does not exist", async () => {
-  await create("absent", "--replicas", "3", ...sleeper);
+  await create("absent", "--replicas", "3", "--update-failure-action", "pause", ...sleeper);
   const before = await waitForContainers("absent", 3);
   const image = ["--no-resolve-image", "--image", "127.0.0.1:1/absent:1"]; // No registry listens on this address.
   await docker("m1", "service", "update", "--detach", ...image, "absent");

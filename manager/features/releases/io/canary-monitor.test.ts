@@ -39,7 +39,7 @@ class Fixture {
   constructor(options: string) {
     const description = { ...assertPresent(this.world.state.node(asId("m1"))?.description, "m1"), proxy: {} };
     this.world.observe({ ...nodeStatus(asId("m1"), "ready"), description });
-    this.run(`create web replicas=2 skein.canary=1 ${options}`, "work", "update web image=web:2", "work");
+    this.run(`create web replicas=2 skein.canary=1 onfail=pause ${options}`, "work", "update web image=web:2", "work");
   }
 
   changeLeader(): void {
