@@ -56,11 +56,7 @@ const equivalentCases: readonly (readonly [what: string, before: ServiceSpec, af
     { ...task({ RestartPolicy: { Condition: "on-failure" } }), Mode: { GlobalJob: {} } },
   ],
   ["an explicit default grace period", container({}), container({ StopGracePeriod: 10e9 })],
-  [
-    "explicit update config defaults",
-    spec({}),
-    spec({ UpdateConfig: { Parallelism: 1, Monitor: 5e9 } }),
-  ],
+  ["explicit update config defaults", spec({}), spec({ UpdateConfig: { Parallelism: 1, Monitor: 5e9 } })],
   ["an explicit replica count of 1", spec({}), spec({ Mode: { Replicated: { Replicas: 1 } } })],
   [
     "an unset or zero published port",

@@ -24,7 +24,10 @@ class Fixture extends RouteScenario {
       const key = `routes/${this.service.id}`;
       expect(assigner.getAssignments(asId("w1"))?.proxy?.get(key)?.item).toEqual(this.#items.get(key));
     };
-    this.runAll(`create web constraint=node.hostname==w1 ${route("a.test", "tls=off")} onfail=pause order=stop-first ${options}`.trim(), "work");
+    this.runAll(
+      `create web constraint=node.hostname==w1 ${route("a.test", "tls=off")} onfail=pause order=stop-first ${options}`.trim(),
+      "work",
+    );
   }
 
   get #items() {

@@ -39,7 +39,16 @@ test("offers a secret and a network that were created after the service form was
 test("explains how scaling or a rotation affects a paused update", async () => {
   const planned = await deployShop();
   const getState = () => planned.rows.serviceByName("shop_db")?.updateStatus?.state;
-  await planned.skein("service", "update", "--detach", "--update-failure-action", "pause", "--image", "postgres:18", "shop_db");
+  await planned.skein(
+    "service",
+    "update",
+    "--detach",
+    "--update-failure-action",
+    "pause",
+    "--image",
+    "postgres:18",
+    "shop_db",
+  );
   planned.play("report shop_db.1a=shutdown", "report shop_db.1b=failed:7", "wait 1000");
   expect(getState()).toBe("paused");
   await open("/secrets/shop_password");
