@@ -1,3 +1,4 @@
+import { asId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseDevices } from "../../../model/labels/container.ts";
 import { getUpdateOrder, insistsOnStartFirst } from "../../../model/labels/update-order.ts";
@@ -34,7 +35,7 @@ export function getOwnUpdateConfig(
 export function needsExclusiveAccess({ service, view }: Input): boolean {
   const { Networks = [], ContainerSpec } = service.spec.TaskTemplate;
   if (parseDevices(ContainerSpec.Labels ?? {}).length > 0) return true;
-  return Networks.some(({ Target }) => /^(host|macvlan|ipvlan)$/.test(view.network(Target)?.spec.Driver ?? ""));
+  return Networks.some(({ Target }) => /^(host|macvlan|ipvlan)$/.test(view.network(asId(Target))?.spec.Driver ?? ""));
 }
 
 function isRollback(status: UpdateStatus | undefined): boolean {
