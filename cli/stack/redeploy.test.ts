@@ -222,7 +222,8 @@ describe("--prune", () => {
 });
 
 describe("after an update of 2 replicas has failed", () => {
-  const file = (image, count) => ({ services: { web: { image, deploy: { replicas: count } } } });
+  const update_config = { failure_action: "pause" };
+  const file = (image, replicas) => ({ services: { web: { image, deploy: { replicas, update_config } } } });
   const getState = () => cluster.world.state.serviceByName("shop_web")?.updateStatus?.state;
   beforeEach(async () => {
     const created = cluster.pauseUntilServiceExists("shop_web");

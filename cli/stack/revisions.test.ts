@@ -23,10 +23,12 @@ afterEach(async () => {
 
 const run = (line: string, options = {}) => skein(line.split(" "), { host: cluster.host, directory, ...options });
 
+const pausing = { update_config: { failure_action: "pause" } };
+
 function write(version: number, web: object = {}): void {
   const services = {
     web: { image: `web:${version}`, depends_on: ["api"], configs: ["site"], ...web },
-    api: { image: `api:${version}` },
+    api: { image: `api:${version}`, deploy: pausing },
     db: { image: "db:1", volumes: ["data:/data"] },
   };
   const file = { services, volumes: { data: {} }, configs: { site: { content: `version ${version}` } } };
@@ -214,7 +216,7 @@ test("lists a service that has left the file, with the revision that deployed it
 
 function deployCanary(version: number) {
   const [api, web] = [{ image: `api:${version}` }, { image: `web:${version}`, "x-skein": { canary: 1 } }];
-  const services = { api, web, worker: { image: `worker:${version}`, depends_on: ["web"] } };
+  const services = { api, web, worker: { image: `worker:${version}`, depends_on: ["web"], deploy: pausing } };
   writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
   return run("stack deploy --resolve-image=never shop");
 }
@@ -293,7 +295,7 @@ test("says that skipping a failed release command leaves the dependent service o
   };
   await deployTag(1);
   cluster.pauseTasks();
-  await deployTag(2, { deploy: { labels: { "skein.release.command": "migrate" } } });
+  await deployTag(2, { deploy: { ...pausing, labels: { "skein.release.command": "migrate" } } });
   const task = [...cluster.world.state.tasks()].find(({ role }) => role.kind === "release");
   const report = { taskId: task?.id ?? asId<"task">(""), timestamp: cluster.world.now, message: "", exitCode: 1 };
   cluster.world.observe({ kind: "reports", nodeId: asId("m1"), reports: [{ ...report, state: "failed" }] });

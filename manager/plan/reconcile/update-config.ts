@@ -1,10 +1,11 @@
 import { asId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseDevices } from "../../../model/labels/container.ts";
-import { getUpdateOrder, insistsOnStartFirst } from "../../../model/labels/update-order.ts";
+import { insistsOnStartFirst } from "../../../model/labels/update-order.ts";
 import { getFailureAction } from "../../../model/service/failure-action.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
+import { getReplicaOrder } from "../../volume/single-writer.ts";
 
 interface Input {
   readonly service: ConfiguredService;
@@ -19,7 +20,7 @@ export function getUpdateConfig(input: Input, status: UpdateStatus | undefined):
   return {
     ...config,
     ...(!isRollback(status) && { FailureAction: getFailureAction(spec) }),
-    Order: isExclusive ? "stop-first" : getUpdateOrder(spec, config),
+    Order: isExclusive ? "stop-first" : getReplicaOrder(input.view, input.service, config),
   };
 }
 
