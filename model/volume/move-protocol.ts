@@ -2,6 +2,8 @@ import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { OutsideData } from "../service/outside-data.ts";
 import type { TaskItem } from "../task/assignment.ts";
+import { isHostPath } from "./data-mount.ts";
+import { fromVolumeName, toVolumeName } from "./path-name.ts";
 
 /*
  * The leader performs a volume move as a sequence of operations on the source and target nodes. Each operation uses one
@@ -72,7 +74,7 @@ export type MoveOperation =
 
 /** Returns the name of the volume in which a move or a failover keeps the data that it replaces. */
 export function getKeptVolumeName(name: string, operationId: string): string {
-  return `${name}.before-${operationId}`;
+  return `${toVolumeName(name)}.before-${operationId}`;
 }
 
 interface IncomingVolumes extends ExistingVolumes {
@@ -145,5 +147,6 @@ export const initialMoveProgress: MoveProgress = {
 
 /** A restore or a failed move keeps the replaced data in VOLUME.before-ID. For such a name, returns VOLUME. */
 export function getRestoredVolume(name: string): string | undefined {
-  return /^(.+)\.before-[a-z0-9]+$/.exec(name)?.[1];
+  const original = isHostPath(name) ? undefined : /^(.+)\.before-[a-z0-9]+$/.exec(name)?.[1];
+  return original && fromVolumeName(original);
 }

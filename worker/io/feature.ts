@@ -14,6 +14,7 @@ import type { ImageSourceFactory } from "./images/manager.ts";
 import type { Log } from "./log.ts";
 import type { LogOpener } from "./logs/search.ts";
 import type { ChannelHandlers, ChannelOpener } from "./session/channels.ts";
+import type { VolumeInstaller } from "./volumes/installer/installer.ts";
 import type { VolumeDirectory } from "./volumes/local-directory.ts";
 
 /**
@@ -82,6 +83,7 @@ export interface ImageStore {
 /** The parts of the worker that features may use. A feature must not call the methods while it is being created. */
 export interface FeatureHost {
   readonly engine: Engine;
+  readonly installer: VolumeInstaller;
   readonly dataplane: DataPlane;
   readonly channels: ChannelOpener;
   readonly clock: Clock;
@@ -109,7 +111,7 @@ export interface FeatureHost {
   prepareContainer(task: TaskItem, signal: AbortSignal): Promise<ContainerPlan>;
   /** Removes the files that `prepareContainer` has written. */
   removeTaskFiles(task: TaskId): Promise<void>;
-  /** Returns whether any feature is replacing the volume's data. */
+  /** Returns whether the installer or a feature is replacing the volume's data. */
   isRestoringVolume(volume: string): boolean;
   seedVolume(request: SeedRequest, signal: AbortSignal): Promise<void>;
   imageStore(): ImageStore | undefined;

@@ -59,6 +59,7 @@ import { createDoctorTopics } from "./session/reply.ts";
 import { Session } from "./session/session.ts";
 import { TunnelRequestHandler } from "./session/tunnel-handler.ts";
 import { type SavedState, StateStore } from "./state/store.ts";
+import { VolumeInstaller } from "./volumes/installer/installer.ts";
 import { VolumeReporter } from "./volumes/reporter.ts";
 
 const maxListedManagers = 64;
@@ -173,6 +174,7 @@ class WorkerImpl implements Worker {
   readonly #pauseQueue = new KeyedQueue();
   readonly #channels: Channels;
   readonly #dataPlaneSync: DataPlaneSync;
+  readonly #installer: VolumeInstaller;
   readonly #features: readonly WorkerFeature[];
   readonly #imageStore: ImageStore | undefined;
   readonly #actions: ContainerActions;
@@ -223,6 +225,7 @@ class WorkerImpl implements Worker {
         this.#notify();
       },
     });
+    this.#installer = new VolumeInstaller(engine, options.daemonStateDir ?? options.stateDir, this.#abort.signal);
     this.#features = createFeatures(this.#createFeatureHost(), options);
     for (const { channelHandlers = {} } of this.#features) this.#channels.register(channelHandlers);
     this.#imageStore = this.#features.find(({ imageStore }) => imageStore !== undefined)?.imageStore;
@@ -362,6 +365,7 @@ class WorkerImpl implements Worker {
   }
 
   async recover(): Promise<void> {
+    await this.#installer.load();
     for (const feature of this.#features) await feature.recover?.();
   }
 
@@ -495,6 +499,7 @@ class WorkerImpl implements Worker {
       this.#dataPlaneSync.idle(),
       this.#logs.idle(),
       ...this.#features.map(async (feature) => await feature.stop?.()),
+      this.#installer.idle(),
     ]);
     clearTimeout(this.#saveTimer);
   }
@@ -588,7 +593,9 @@ class WorkerImpl implements Worker {
   }
 
   #isRestoringVolume(volume: string): boolean {
-    return this.#features.some((feature) => feature.isRestoringVolume?.(volume) === true);
+    return (
+      this.#installer.isLocked(volume) || this.#features.some((feature) => feature.isRestoringVolume?.(volume) === true)
+    );
   }
 
   #onTaskChanged(item: TaskItem): void {
@@ -625,6 +632,7 @@ class WorkerImpl implements Worker {
     } = this.#options;
     return {
       ...{ engine, dataplane, clock, log, stateDir, daemonStateDir, directories, processes },
+      installer: this.#installer,
       channels: this.#channels,
       signal: this.#abort.signal,
       pauseQueue: this.#pauseQueue,
@@ -662,6 +670,9 @@ class WorkerImpl implements Worker {
         if (wasPresumedDown) this.#updateDataPlane();
         this.#health.markAvailable("engine"); // Resume the session only after the containers have been checked, because earlier reports may be stale.
         this.#runInBackground(this.#cleanUp());
+        this.#installer.finishAll().catch((error: unknown) => {
+          this.#options.log("warn", "failed to finish replacing a volume's data", { reason: getErrorMessage(error) });
+        });
         for (const feature of this.#features) feature.onSynced?.();
       },
       onPing: () => this.#runtimeMonitor.tick(),

@@ -19,7 +19,7 @@ export async function pruneVolumes({ engine, node }: LocalContext, call: Call): 
   const includesNamed = parseBooleanFilter(filters, "all") === true || call.minor < anonymousPruneMinor;
   const hasAnonymousLabel = (await engine.getApiMinor()) >= anonymousPruneMinor;
   // The version is fixed, because the format of the response changes in API 1.52.
-  const usage = await engine.get(hasAnonymousLabel ? "/v1.42/system/df?type=volume" : "/system/df", call.signal);
+  const usage = await engine.get(await engine.translatePath("/v1.42/system/df?type=volume"), call.signal);
   if (usage.status !== 200) throw new SkeinError("UNKNOWN", { reason: asString(getField(usage.value, "message")) });
   const shouldPrune = (name: string, volume: unknown): boolean => {
     const labels = asObject(getField(volume, "Labels")) as Readonly<Record<string, string>>; // The cast follows Docker's API schema.

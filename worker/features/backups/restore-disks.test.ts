@@ -14,7 +14,7 @@ import {
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { InstallJob, JobReport, RestoreJob } from "../../../model/backup/job.ts";
 import { hasMountNamespaces } from "../../../test/runner/host.ts";
-import { applyCopy } from "./restore-copy.ts";
+import { BackupStore } from "./store.ts";
 import { BackupNode } from "./test/node.ts";
 
 /* Restores on small file systems. Mounting them requires root. */
@@ -168,7 +168,7 @@ describe.runIf(hasMountNamespaces)("restore", () => {
     });
 
     test.each([
-      ["saves the old data", "_data.partial"],
+      ["saves the old data", "/data.before/_data"],
       ["copies the restored data", "/data/_data"],
     ])("finishes the copy if skeind stops while it %s", async (_, destination) => {
       await stage();
@@ -184,13 +184,17 @@ describe.runIf(hasMountNamespaces)("restore", () => {
       await node.poll(id, 1);
       await expect.poll(() => existsSync(started), { timeout: 60_000 }).toBe(true);
       await node.restart();
-      expect(node.runner.isRestoringVolume("data")).toBe(true);
+      expect(node.installer.isLocked("data")).toBe(true);
       node.runner.update([{ kind: "backupJob", id, runId: "run", job: install }]);
       expect((await node.poll(id)).state).toBe("complete");
       expect([read("data"), read("data.before")]).toEqual(["restored", "backed up"]);
     });
 
-    test("does not repeat a finished copy after the task has written to the volume", async () => {
+    test.each([
+      ["before it saved the old data", 0, "restored"],
+      ["while it copied the restored data", 1, "restored"],
+      ["after the copy, which a task has modified", 2, "written later"],
+    ])("finishes the restore if version 0.4 was killed %s", async (_, steps, expected) => {
       await stage();
       await node.engine.createVolume("data.before", {});
       const [current = "", staging = "", previous = ""] = ["data", "staging", "data.before"].map((name) =>
@@ -198,11 +202,19 @@ describe.runIf(hasMountNamespaces)("restore", () => {
       );
       const inode = (path: string): string => `${statSync(path, { bigint: true }).ino}`;
       const copy = { emptyPreviousInode: inode(previous) };
-      const swap = { current, staged: staging, previous, currentInode: "", stagedInode: inode(staging), copy };
-      await applyCopy(swap, new AbortController().signal);
-      writeFileSync(node.path("data", "rows"), "written later");
-      await applyCopy(swap, new AbortController().signal);
-      expect([read("data"), read("data.before")]).toEqual(["written later", "backed up"]);
+      const store = new BackupStore(`${node.directory}/state`);
+      store.installs.set("job-1", {
+        swaps: [{ current, staged: staging, previous, stagedInode: inode(staging), copy }],
+      });
+      await store.save();
+      if (steps > 0) {
+        execFileSync("sh", ["-ec", 'cp -a "$0" "$1.partial"; mv -T "$1.partial" "$1"', current, previous]);
+        writeFileSync(node.path("data", "rows"), steps === 1 ? "torn" : "written later");
+      }
+      if (steps > 1) writeFileSync(`${current}.restored-from`, staging);
+      await node.restart();
+      expect(await node.run(install)).toEqual({ state: "complete", previousVolumes: ["data.before"] });
+      expect([read("data"), read("data.before")]).toEqual([expected, "backed up"]);
     });
   });
 });

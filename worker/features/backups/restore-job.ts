@@ -8,15 +8,17 @@ import { awaitAll } from "../../../base/io/parallel.ts";
 import { type BackupJobItem, dumpFileName, type RestoreJob } from "../../../model/backup/job.ts";
 import { backupLabel } from "../../../model/labels/features/backups.ts";
 import type { OutsideData } from "../../../model/service/outside-data.ts";
+import { isHostPath } from "../../../model/volume/data-mount.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
-import type { Engine } from "../../engine/engine.ts";
 import { findOutsideData } from "../../io/outside-data.ts";
 import { DiskBudget } from "../../io/volumes/disk-budget.ts";
+import { listVolumeFiles } from "../../io/volumes/file-list.ts";
+import { requireReplaceablePath } from "../../io/volumes/host-path.ts";
+import { requireNoNestedMounts, requireSpaceForCopies } from "../../io/volumes/installer/plan.ts";
 import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { type BackupHost, getMountPoint, type JobContext, type JobResult } from "./context.ts";
 import { DumpDestinations, requireMostlyRead } from "./loaded-dump.ts";
 import type { ProgressCallback, Repository } from "./restic/repository.ts";
-import { requireNoNestedMounts, requireSpaceForCopies } from "./restore-copy.ts";
 import { removeScratchContainer, withScratchContainer } from "./scratch-container.ts";
 import type { BackupStore } from "./store.ts";
 import { requireSuccessfulExit } from "./stream-jobs.ts";
@@ -33,8 +35,12 @@ export async function restoreBackup(
   const { engine, signal } = context;
   if (job.trialCommand !== undefined)
     await restoreBackup(item, { ...omit(job, ["trialCommand"]), checkCommand: job.trialCommand }, repository, context);
-  const replaced = job.precedesInstall === true ? await findExistingVolumes(job, engine) : [];
-  for (const { name, current } of replaced) await requireNoNestedMounts(name, current);
+  const replaced = job.precedesInstall === true ? job.volumes : [];
+  for (const { name } of replaced) {
+    await requireReplaceablePath(engine, name);
+    if (isHostPath(name)) await requireNoNestedMounts(name, name);
+    else if (await engine.volume(name)) await requireNoNestedMounts(name, await getMountPoint(engine, name));
+  }
   const directories = await createStagingVolumes(item.runId, job, context);
   try {
     const [first] = directories;
@@ -46,10 +52,10 @@ export async function restoreBackup(
       fillStagingVolumes(item, job, { repository, directories, budget, destinations }, { ...context, signal: within }),
     );
     const otherFiles = await destinations.findOtherFiles(engine);
-    const copies = await awaitAll(
-      replaced.map(async (volume) => ({ ...volume, staged: await getMountPoint(engine, volume.stagingName) })),
-    );
-    await requireSpaceForCopies(copies, signal);
+    const measure = async (name: string): Promise<number> =>
+      (await listVolumeFiles(await getMountPoint(engine, name), { isLive: true, signal })).diskBytes;
+    const sizes = replaced.map(({ name, stagingName }) => ({ name, measure: () => measure(stagingName) }));
+    await requireSpaceForCopies(engine, first, sizes, signal);
     // Flush the restored files to disk, because restic does not flush them. Otherwise a power loss could leave the files
     // empty after they have replaced the service's data.
     await promisify(execFile)("sync", ["-f", ...directories], { signal });
@@ -68,17 +74,6 @@ export async function restoreBackup(
     await removeStagingResources(context, context.store, item.runId).catch(() => undefined);
     throw error;
   }
-}
-
-async function findExistingVolumes({ volumes }: RestoreJob, engine: Engine) {
-  const found = await awaitAll(
-    volumes.map(async (volume) =>
-      (await engine.volume(volume.name)) === undefined
-        ? []
-        : [{ ...volume, current: await getMountPoint(engine, volume.name) }],
-    ),
-  );
-  return found.flat();
 }
 
 async function requireSpaceForFiles(

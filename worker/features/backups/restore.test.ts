@@ -15,6 +15,7 @@ import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { abortable } from "../../../base/io/abortable.ts";
 import type { InstallJob, LoadJob, RestoreJob, Snapshot } from "../../../model/backup/job.ts";
+import { InstallJournal } from "../../io/volumes/installer/journal.ts";
 import { taskWith } from "../../test/sample.ts";
 import { toScratchPlan } from "./scratch-container.ts";
 import { BackupStore } from "./store.ts";
@@ -320,59 +321,58 @@ describe("install", () => {
   });
 
   test("rolls back a swap that fails after the job has timed out, so that the task can start", async () => {
-    for (const name of ["logs", "logs-staging", "logs.before"]) await createVolume(name, name);
+    for (const name of ["logs", "logs-staging"]) await createVolume(name, name);
     const blocksTask: boolean[] = [];
-    const save = vi.spyOn(BackupStore.prototype, "save").mockImplementation(async () => {
-      if (blocksTask.push(node.runner.isRestoringVolume("data")) === 1) node.runner.update([]);
+    const { write } = InstallJournal.prototype;
+    const save = vi.spyOn(InstallJournal.prototype, "write").mockImplementation(async function (id, entry) {
+      await write.call(this, id, entry);
+      if (entry?.step === "fill") rmSync(node.path("logs-staging"), { recursive: true });
+      if (blocksTask.push(node.installer.isLocked("data")) === 1) node.runner.update([]);
     });
     onTestFinished(() => save.mockRestore());
     await node.run(install("data", "logs"));
     await node.runner.idle();
     expect(blocksTask.slice(0, 2)).toEqual([true, true]);
-    expect([read("data"), read("logs"), node.runner.isRestoringVolume("data")]).toEqual(["old", "logs", false]);
+    expect([read("data"), read("logs"), node.installer.isLocked("data")]).toEqual(["old", "logs", false]);
   });
 
   test("rolls back all volumes to their old data when one volume cannot be swapped", async () => {
     for (const name of ["logs", "logs-staging", "logs.before"]) await createVolume(name, name);
-    expect((await node.run(install("data", "logs"))).error).toContain("the volumes are unchanged");
+    expect((await node.run(install("data", "logs"))).error).toContain("the files of volume logs cannot be kept");
     await node.restart();
     expect(["data", "logs", "logs.before"].map(read)).toEqual(["old", "logs", "logs.before"]);
     expect(await node.engine.volume("data.before")).toBeUndefined();
   });
 
-  test.each([0, 1, 2])(
-    "finishes swapping the volumes at startup if skeind was killed after %i renames",
-    async (renames) => {
-      await node.engine.createVolume("data.before", {});
-      const [current = "", staging = "", previous = ""] = ["data", "staging", "data.before"].map((name) =>
-        node.path(name).slice(0, -1),
-      );
-      const inode = (path: string): string => `${statSync(path, { bigint: true }).ino}`;
-      const store = new BackupStore(`${node.directory}/state`);
-      const swap = { current, staged: staging, previous, currentInode: inode(current), stagedInode: inode(staging) };
-      store.installs.set("job-1", { swaps: [swap], previousVolumes: ["data.before"], createdVolumes: ["data.before"] });
-      await store.save();
-      if (renames > 0) renameSync(current, previous);
-      if (renames > 1) renameSync(staging, current);
-      await node.restart();
-      expect([read("data"), read("data.before")]).toEqual(["new", "old"]);
-      expect(node.runner.isRestoringVolume("data")).toBe(true);
-      // The leader may have timed out and assigned other jobs.
-      for (const job of [install("data"), { kind: "volumes", volumes: [{ name: "data", tags: [] }] } as const]) {
-        const items = [
-          { id: "job-1", job: install("data") },
-          { id: job.kind, job },
-        ];
-        node.runner.update(items.map((item) => ({ ...item, kind: "backupJob", runId: item.id })));
-        expect((await node.poll(job.kind)).error).toContain("volume data is still being restored");
-      }
-      expect(await node.run(install("data"))).toEqual({ state: "complete", previousVolumes: ["data.before"] });
-      expect([read("data"), read("data.before"), node.runner.isRestoringVolume("data")]).toEqual(["new", "old", false]);
-    },
-  );
+  test.each([0, 1, 2])("finishes swapping the volumes if version 0.4 was killed after %i renames", async (renames) => {
+    await node.engine.createVolume("data.before", {});
+    const [current = "", staging = "", previous = ""] = ["data", "staging", "data.before"].map((name) =>
+      node.path(name).slice(0, -1),
+    );
+    const inode = (path: string): string => `${statSync(path, { bigint: true }).ino}`;
+    const store = new BackupStore(`${node.directory}/state`);
+    const swap = { current, staged: staging, previous, currentInode: inode(current), stagedInode: inode(staging) };
+    store.installs.set("job-1", { swaps: [swap], previousVolumes: ["data.before"], createdVolumes: ["data.before"] });
+    await store.save();
+    if (renames > 0) renameSync(current, previous);
+    if (renames > 1) renameSync(staging, current);
+    await node.restart();
+    expect(node.installer.isLocked("data")).toBe(true);
+    // The leader may have timed out and assigned other jobs.
+    for (const job of [install("data"), { kind: "volumes", volumes: [{ name: "data", tags: [] }] } as const]) {
+      const items = [
+        { id: "job-1", job: install("data") },
+        { id: job.kind, job },
+      ];
+      node.runner.update(items.map((item) => ({ ...item, kind: "backupJob", runId: item.id })));
+      expect((await node.poll(job.kind)).error).toContain("volume data is still being restored");
+    }
+    expect(await node.run(install("data"))).toEqual({ state: "complete", previousVolumes: ["data.before"] });
+    expect([read("data"), read("data.before"), node.installer.isLocked("data")]).toEqual(["new", "old", false]);
+  });
 
   test("changes no volume if the planned renames cannot be saved to disk", async () => {
-    mkdirSync(`${node.directory}/state/jobs.json`, { recursive: true });
+    mkdirSync(`${node.directory}/state/installs.json`, { recursive: true });
     const id = node.assign(install("data"));
     await expect.poll(async () => (await node.poll(id, 20)).message, { timeout: 20_000 }).toContain("failed to switch");
     expect(read("data")).toBe("old");

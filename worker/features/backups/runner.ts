@@ -22,8 +22,9 @@ import type { Log } from "../../io/log.ts";
 import { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { requireLastBackup } from "./checks.ts";
 import type { BackupHost, JobContext, JobResult } from "./context.ts";
-import { applySwaps, installVolumes, resumeRenames } from "./install-job.ts";
+import { installVolumes } from "./install-job.ts";
 import { loadDump } from "./load-job.ts";
+import { convertOlderInstall } from "./older-installs.ts";
 import { Repository, type RepositoryOptions } from "./restic/repository.ts";
 import { Restic, type ResticOptions } from "./restic/restic.ts";
 import { removeStagingResources, restoreBackup } from "./restore-job.ts";
@@ -113,15 +114,12 @@ export class BackupRunner {
     });
   }
 
-  /**
-   * Finishes any restore that was interrupted while it was swapping volume directories. Call this before any task
-   * starts, so that no task sees a partly restored set of volumes.
-   */
+  /** Call this before any task starts. */
   async recover(): Promise<void> {
     try {
       await rm(this.#options.secretDirectory, { recursive: true, force: true });
       await this.#store.load();
-      for (const record of this.#store.installs.values()) await resumeRenames(record);
+      await this.#adoptOlderInstalls();
       await rm(join(this.#options.directory, temporaryCaches), { recursive: true, force: true });
     } catch (error) {
       this.#options.log("error", "failed to resume backup jobs", { reason: getErrorMessage(error) });
@@ -136,15 +134,19 @@ export class BackupRunner {
     return [...this.#store.staging.keys()].map(getScratchName);
   }
 
-  /**
-   * Returns whether a restore is replacing the volume's directory. No container may mount the volume during that time.
-   */
+  /** Whether the volume is part of a restore that the installer has yet to take over. */
   isRestoringVolume(volume: string): boolean {
-    const { installs, undoneInstalls } = this.#store;
-    const swaps = [...installs.values(), ...undoneInstalls.values()].flatMap((record) => record.swaps);
-    return swaps.some(({ current, staged, previous = current }) =>
-      [current, staged, previous].some((path) => basename(dirname(path)) === volume),
-    );
+    const swaps = [...this.#store.installs.values()].flatMap((record) => record.swaps);
+    return swaps.some(({ current }) => basename(dirname(current)) === volume);
+  }
+
+  async #adoptOlderInstalls(): Promise<void> {
+    const { installer, signal } = this.#options;
+    for (const [id, record] of this.#store.installs) {
+      if (!installer.isUnfinished(id)) await installer.adopt(id, await convertOlderInstall(record, signal));
+      this.#store.installs.delete(id);
+      await this.#store.save();
+    }
   }
 
   /** Sets the jobs that are assigned to this node, and cancels any running job that is no longer assigned. */
@@ -223,7 +225,6 @@ export class BackupRunner {
       try {
         await Promise.all(canceledJobs.map(({ ended }) => ended));
         this.#store.reports.set(id, { state: "complete", ...(await this.#run(item, access, progress, signal)) });
-        this.#store.installs.delete(id);
       } catch (error) {
         // Record no result for an aborted job. If skeind is stopping, the job runs again after the restart.
         if (signal.aborted) return;
@@ -270,8 +271,10 @@ export class BackupRunner {
       inspectDirectory: (url) => this.#inspectDirectory(url),
     };
     // After the leader has stopped waiting for an `install` job, it may assign other jobs for the same volumes.
-    const usesVolumes = job.kind === "volumes" || (job.kind === "install" && !this.#store.installs.has(id));
-    const busyVolume = usesVolumes ? job.volumes.find(({ name }) => this.isRestoringVolume(name)) : undefined;
+    if (job.kind === "install") await this.#adoptOlderInstalls();
+    const { installer } = context;
+    const usesVolumes = job.kind === "volumes" || (job.kind === "install" && !installer.isUnfinished(id));
+    const busyVolume = usesVolumes ? job.volumes.find(({ name }) => installer.isLocked(name)) : undefined;
     if (busyVolume !== undefined)
       throw new Error(`volume ${busyVolume.name} is still being restored: retry when its task has started`);
     if (job.kind === "install") return await installVolumes(id, job, context, { onWait, signal: this.#options.signal });
@@ -396,19 +399,16 @@ export class BackupRunner {
   }
 
   async #removeLeftovers(): Promise<void> {
-    const { reports, installs, staging } = this.#store;
+    const { reports, staging } = this.#store;
     let hasChanged = await this.#leases.unpauseAbandonedContainers();
     const isNeeded = (id: string): boolean =>
       this.#items === undefined || this.#items.has(id) || this.#activeJobs.has(id);
     for (const id of reports.keys()) if (!isNeeded(id)) hasChanged = reports.delete(id);
-    for (const [id, record] of installs) {
-      if (isNeeded(id)) continue;
-      await applySwaps(record, this.#options.signal); // If this call throws, the staging volumes are not removed.
-      hasChanged = installs.delete(id);
-    }
+    if (this.#store.installs.size > 0) await this.#adoptOlderInstalls();
     for (const runId of staging.keys()) {
       const jobs = [...(this.#items?.values() ?? []), ...this.#activeJobs.values()];
       if (this.#items === undefined || jobs.some((job) => job.runId === runId)) continue;
+      if (staging.get(runId)?.some((name) => this.#options.installer.isLocked(name))) continue;
       await removeStagingResources(this.#options, this.#store, runId);
       hasChanged = true;
     }

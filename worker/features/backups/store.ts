@@ -5,37 +5,13 @@ import { createDurableDirectory } from "../../../base/io/durable-directory.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import type { JobReport } from "../../../model/backup/job.ts";
-
-/**
- * The directories that are swapped to replace one volume's data with the restored data. After a restart, their inode
- * numbers show which renames are already done.
- */
-export interface DirectorySwap {
-  readonly current: string;
-  readonly currentInode: string;
-  readonly staged: string;
-  readonly stagedInode: string;
-  /** The directory to which the volume's old data is moved. Absent if the volume was empty. */
-  readonly previous?: string;
-  /**
-   * Set if the volume has its own disk, so that the data must be copied. The old data has been saved once `previous` has
-   * an inode number other than `emptyPreviousInode`.
-   */
-  readonly copy?: { readonly emptyPreviousInode?: string };
-}
-
-export interface InstallRecord {
-  readonly swaps: readonly DirectorySwap[];
-  readonly previousVolumes: readonly string[];
-  /** The volumes that the job created. A rollback removes them. */
-  readonly createdVolumes: readonly string[];
-}
+import type { OlderInstall } from "./older-installs.ts";
 
 interface StateFile {
   readonly reports: readonly (readonly [string, JobReport])[];
   readonly paused: readonly string[];
   readonly staging: readonly (readonly [string, readonly string[]])[];
-  readonly installs: readonly (readonly [string, InstallRecord])[];
+  readonly installs: readonly (readonly [string, OlderInstall])[];
 }
 
 /** Stores the backup work that skeind must finish or undo after a restart. The state file contains no credentials. */
@@ -46,10 +22,8 @@ export class BackupStore {
   readonly paused = new Set<string>();
   /** The names of the staging volumes, by run ID. */
   readonly staging = new Map<string, readonly string[]>();
-  /** The unfinished jobs that are moving restored data into volumes, keyed by job ID. */
-  readonly installs = new Map<string, InstallRecord>();
-  /** The installs that are being removed from the state file. If that fails, they are put back into `installs`. */
-  readonly undoneInstalls = new Map<string, InstallRecord>();
+  /** The restores that version 0.4 has left unfinished, by job ID, until the installer has taken them over. */
+  readonly installs = new Map<string, OlderInstall>();
   readonly #directory: string;
   readonly #path: string;
   readonly #writer = new CoalescedJob(() => this.#write());

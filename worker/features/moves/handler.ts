@@ -4,7 +4,6 @@ import type { Topics } from "../../../model/node/query.ts";
 import { moveProgressQuery } from "../../../model/parse/node-queries.ts";
 import { volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import { volumeRevertQuery } from "../../../model/parse/volume-revert.ts";
-import type { TaskItem } from "../../../model/task/assignment.ts";
 import {
   type DataRequest,
   exportChannel,
@@ -13,24 +12,17 @@ import {
   moveDataChannel,
   moveOperationChannel,
 } from "../../../model/volume/move-protocol.ts";
-import type { Engine } from "../../engine/engine.ts";
 import type { FeatureHost } from "../../io/feature.ts";
-import type { ChannelHandlers, ChannelOpener } from "../../io/session/channels.ts";
+import type { ChannelHandlers } from "../../io/session/channels.ts";
 import { createCloseSignal, serveOperations } from "../../io/session/operation-channel.ts";
 import { exportVolume } from "./export-volume.ts";
 import { createMoveQueries } from "./queries.ts";
 import { removeVolume } from "./remove-volume.ts";
 import { revertVolumes } from "./revert-volumes.ts";
 import { MoveSource } from "./source.ts";
-import { MoveTarget } from "./target.ts";
+import { MoveTarget, type TargetHost } from "./target.ts";
 
-interface MoveHandlerOptions {
-  readonly engine: Engine;
-  readonly channels: ChannelOpener;
-  readonly pullImage: (task: TaskItem, signal: AbortSignal) => Promise<void>;
-  readonly isRestoringVolume?: (volume: string) => boolean;
-  readonly seedVolume?: FeatureHost["seedVolume"];
-}
+type MoveHandlerOptions = TargetHost & Pick<FeatureHost, "channels" | "isRestoringVolume">;
 
 /**
  * The source node discards the state of a volume move after the move has been idle for this long. A timeout is needed
@@ -72,20 +64,16 @@ export class VolumeMoveHandler {
     this.topics = {
       ...createMoveQueries(options.engine),
       ...volumeRemovalQuery.handle(async (request) =>
-        options.isRestoringVolume?.(request.name)
+        options.isRestoringVolume(request.name)
           ? ["a restore is writing to it"]
           : await removeVolume(options.engine, request),
       ),
-      ...volumeRevertQuery.handle(async (request) =>
-        request.swaps.some(({ name }) => options.isRestoringVolume?.(name))
-          ? ["a restore is writing to it"]
-          : await this.#queue.run(volumeRevertQuery.topic, new AbortController().signal, () =>
-              revertVolumes(options.engine, request),
-            ),
+      ...volumeRevertQuery.handle((request) =>
+        this.#queue.run(volumeRevertQuery.topic, new AbortController().signal, () => revertVolumes(options, request)),
       ),
       ...moveProgressQuery.handle(async (moveId) => this.#sources.get(moveId)?.source.progress ?? initialMoveProgress),
     };
-    this.#target = new MoveTarget(options.engine, options.pullImage, options.seedVolume);
+    this.#target = new MoveTarget(options);
   }
 
   /** Resolves when all operations have finished. Operations are canceled when the session ends. */
@@ -95,7 +83,7 @@ export class VolumeMoveHandler {
 
   #rejectRestoring(names: readonly string[]): void {
     // A node finishes replacing a volume's data even after the restore has timed out.
-    const busyVolume = names.find((name) => this.#options.isRestoringVolume?.(name));
+    const busyVolume = names.find((name) => this.#options.isRestoringVolume(name));
     if (busyVolume !== undefined)
       throw new SkeinError("PRECONDITION", {
         reason: `volume ${busyVolume} is still being restored: retry when its task has started`,
@@ -103,7 +91,8 @@ export class VolumeMoveHandler {
   }
 
   #run(operation: MoveOperation, signal: AbortSignal): Promise<unknown> {
-    if ("names" in operation) this.#rejectRestoring(operation.names);
+    if ("names" in operation && !this.#options.installer.isUnfinished(operation.moveId))
+      this.#rejectRestoring(operation.names);
     switch (operation.kind) {
       case "inspect":
         return this.#withSource(operation.moveId, (source) => source.inspect(operation, signal));

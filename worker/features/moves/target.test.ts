@@ -8,6 +8,7 @@ import type { TaskItem } from "../../../model/task/assignment.ts";
 import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
+import { VolumeInstaller } from "../../io/volumes/installer/installer.ts";
 import { requireLocalVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { runInVolume } from "../../io/volumes/process.ts";
 import { invalidateFiles } from "../../io/volumes/transfer/invalidate.ts";
@@ -46,21 +47,22 @@ test("invalidates only regular files inside the volume", async () => {
 });
 
 describe.runIf(hasMountNamespaces)("with mount namespaces", () => {
-  const target = (): MoveTarget => new MoveTarget(engine, async () => undefined);
+  const target = (): MoveTarget =>
+    new MoveTarget({ engine, installer: new VolumeInstaller(engine, root, signal), pullImage: async () => undefined });
 
   test("does not let a command follow a symbolic link in the volume", async () => {
     expect(await runInVolume(directory, ["cat", "file"], signal)).toBe("content");
     await expect(runInVolume(directory, ["cat", "link/file"], signal)).rejects.toThrow("levels of symbolic links");
   });
 
-  test("rejects a target volume that is a mount point before any data is copied", async () => {
-    const source = { volumes: [], remappedRoot: "" };
-    const task = {} as TaskItem; // The cast is safe because the operation fails before it pulls the image.
+  test("rejects a target volume whose own disk is too small before any data is copied", async () => {
+    const source = { volumes: [{ labels: {}, diskBytes: 2 ** 21 }], remappedRoot: "" };
+    const task = {} as TaskItem; // The cast is safe because `pullImage` ignores the task.
     const operation = { moveId: "move2", serviceId: asId<"service">("db"), names: ["data"], replaceable: [] };
-    execFileSync("mount", ["-t", "tmpfs", "none", directory]);
+    execFileSync("mount", ["-t", "tmpfs", "-o", "size=1m", "none", directory]);
     try {
       const prepared = target().prepare({ ...operation, kind: "prepare", source, task }, signal);
-      await expect(prepared).rejects.toThrow("is a mount point");
+      await expect(prepared).rejects.toThrow("not enough space on the disk of volume data");
     } finally {
       execFileSync("umount", [directory]);
     }

@@ -1,12 +1,11 @@
 import { createHash } from "node:crypto";
 import { readdir } from "node:fs/promises";
-import { dirname } from "node:path";
 import type { Duplex } from "node:stream";
 import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
-import type { Labels } from "../../../model/cluster/meta.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
+import { isHostPath } from "../../../model/volume/data-mount.ts";
 import type { RemovalOutcome } from "../../../model/volume/move.ts";
 import {
   type DataRequest,
@@ -18,17 +17,17 @@ import type { Engine } from "../../engine/engine.ts";
 import type { FeatureHost } from "../../io/feature.ts";
 import { formatMiB, readFreeSpace } from "../../io/volumes/disk-budget.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
-import {
-  finishMovingFiles,
-  type LocalVolume,
-  moveFiles,
-  requireLocalVolume,
-} from "../../io/volumes/local-directory.ts";
+import { hasFiles } from "../../io/volumes/installer/files.ts";
+import type { VolumeInstaller } from "../../io/volumes/installer/installer.ts";
+import { type Replacement, requireSpaceForCopies } from "../../io/volumes/installer/plan.ts";
+import { hasOwnDisk, readProvenance } from "../../io/volumes/installer/provenance.ts";
+import { finishMovingFiles, type LocalVolume, requireLocalVolume } from "../../io/volumes/local-directory.ts";
 import { runInVolume } from "../../io/volumes/process.ts";
 import {
   isStoppedTask,
-  keepFiles,
   listKeptVolumes,
+  planReplacement,
+  removeEmptiedVolume,
   removeWithContainers,
   requireReplaceable,
 } from "../../io/volumes/transfer/install.ts";
@@ -44,12 +43,8 @@ type Operation<Kind> = MoveOperation & { readonly kind: Kind };
  */
 const spaceMargin = { factor: 1.1, bytes: transferReserveBytes } as const;
 
-interface Replacement {
-  readonly labels: Labels;
-  readonly existing: LocalVolume | undefined;
-  /** Whether the files of the existing volume are kept in a new volume. */
-  readonly keepsFiles: boolean;
-}
+export type TargetHost = Pick<FeatureHost, "engine" | "installer" | "pullImage"> &
+  Partial<Pick<FeatureHost, "seedVolume">>;
 
 interface IncomingMove {
   readonly names: readonly string[];
@@ -59,18 +54,19 @@ interface IncomingMove {
 
 /**
  * The receiving side of volume moves. Data is first copied into a staging volume, and the node does not report that
- * volume to the leader. The volume with the final name is created only when the copy is complete and on disk. All state
- * is kept in the engine's volumes, so a move survives a restart.
+ * volume to the leader. The installer takes over when the copy is complete and on disk.
  */
 export class MoveTarget {
   readonly #engine: Engine;
+  readonly #installer: VolumeInstaller;
   readonly #pullImage: (task: TaskItem, signal: AbortSignal) => Promise<void>;
   readonly #seedVolume: FeatureHost["seedVolume"] | undefined;
   /** The moves that have passed the space check, by ID. The leader prepares each move again after a restart. */
   readonly #incoming = new Map<string, IncomingMove>();
   readonly #spaceChecks = new KeyedQueue();
 
-  constructor(engine: Engine, pullImage: FeatureHost["pullImage"], seedVolume?: FeatureHost["seedVolume"]) {
+  constructor({ engine, installer, pullImage, seedVolume }: TargetHost) {
+    this.#installer = installer;
     this.#seedVolume = seedVolume;
     this.#engine = engine;
     this.#pullImage = pullImage;
@@ -78,6 +74,7 @@ export class MoveTarget {
 
   async prepare(operation: Operation<"prepare">, signal: AbortSignal): Promise<null> {
     const { moveId, names, source, task, standbyId } = operation;
+    await this.#installer.finish(moveId);
     if (source.remappedRoot !== (await describeRemappedRoot(this.#engine)))
       throw precondition(
         "Docker's userns-remap setting differs from the source node's, so the files would have the wrong owner",
@@ -94,6 +91,9 @@ export class MoveTarget {
       if (standbyId !== undefined && (await readdir(directory)).length === 0)
         await this.#seedVolume?.({ standbyId, name, directory }, signal);
     }
+    const sizes = names.map((name, index) => ({ name, measure: async () => source.volumes[index]?.diskBytes ?? 0 }));
+    for (const name of names.slice(0, 1))
+      await requireSpaceForCopies(this.#engine, (await this.#openStaging(moveId, name)).directory, sizes, signal);
     const bytes = source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0) * spaceMargin.factor;
     await this.#spaceChecks.run("", signal, () => this.#reserveSpace(moveId, { names, bytes }, signal));
     return null;
@@ -137,50 +137,29 @@ export class MoveTarget {
   }
 
   async install(operation: Operation<"install">, signal: AbortSignal): Promise<readonly string[]> {
-    const { moveId, names, source, namesToKeep = [], keepsOldCopies = false } = operation;
+    const { moveId, names, source } = operation;
     this.#incoming.delete(moveId);
-    const volumes = [];
-    for (const [index, name] of names.entries())
-      volumes.push({
-        name,
-        labels: source.volumes[index]?.labels ?? {},
-        staging: await this.#openStaging(moveId, name),
-      });
-    for (const { staging, labels } of volumes) await writeInstallRecord(staging, { labels });
-    for (const { name, labels } of volumes) {
-      const existing = await requireReplaceable(this.#engine, name, operation, signal);
-      const keepsFiles = keepsOldCopies || namesToKeep.includes(name);
-      await this.#replaceVolume(moveId, name, { labels, existing, keepsFiles });
+    const replacements: Replacement[] = [];
+    for (const [index, name] of names.entries()) {
+      const labels = source.volumes[index]?.labels ?? {};
+      await writeInstallRecord(await this.#openStaging(moveId, name), { labels });
+      const from = { volume: getStagingName(moveId, name) };
+      replacements.push(await planReplacement(this.#engine, { name, from, labels }, operation, signal));
     }
+    await this.#installer.install(moveId, replacements, signal);
     return await listKeptVolumes(this.#engine, names, moveId);
   }
 
-  async #replaceVolume(moveId: string, name: string, { labels, existing, keepsFiles }: Replacement): Promise<void> {
-    const staging = await this.#openStaging(moveId, name);
-    if (existing !== undefined && keepsFiles) await keepFiles(this.#engine, name, existing, moveId);
-    if (existing !== undefined) await removeWithContainers(this.#engine, name, existing);
-    await this.#engine.createVolume(name, { ...omit(labels, [stagingLabel]), [movedByLabel]: moveId });
-    const { directory, users } = await requireLocalVolume(this.#engine, name);
-    if (users.length > 0) throw precondition(`a container has started to use volume ${name}`);
-    await moveFiles(staging.directory, directory);
-    await this.#engine.removeVolume(getStagingName(moveId, name));
-  }
-
-  /** Returns false if there is no complete data left to install. Always keeps the old data, because the source is lost. */
-  async #finishInstall(moveId: string, name: string, signal: AbortSignal): Promise<boolean> {
-    const found = await this.#engine.volume(getStagingName(moveId, name));
-    const record = found && (await readInstallRecord(found));
-    if (record === undefined) return false;
-    const { directory } = await this.#openStaging(moveId, name);
-    const isCreated = (await this.#engine.volume(name))?.labels[movedByLabel] === moveId;
-    if (isCreated && (await readdir(directory)).length === 0) return false;
-    const existing = await requireReplaceable(
-      this.#engine,
-      name,
-      { moveId, replaceable: [], namesToKeep: [name] },
-      signal,
-    );
-    await this.#replaceVolume(moveId, name, { labels: record.labels, existing, keepsFiles: true });
+  /** Returns false if no complete data is left in the staging volume. Keeps the old data, because the source is lost. */
+  async #installLastCopy(moveId: string, name: string, signal: AbortSignal): Promise<boolean> {
+    const from = { volume: getStagingName(moveId, name) };
+    const [staging, current] = [await this.#engine.volume(from.volume), await this.#engine.volume(name)];
+    const record = staging && (await readInstallRecord(staging));
+    if (staging === undefined || record === undefined) return false;
+    if (current && (await readProvenance(current)) === moveId && !(await hasFiles(staging.directory))) return false;
+    const operation = { moveId, replaceable: [], namesToKeep: [name] };
+    const replacement = await planReplacement(this.#engine, { name, from, labels: record.labels }, operation, signal);
+    await this.#installer.install(moveId, [replacement], signal);
     return true;
   }
 
@@ -189,26 +168,31 @@ export class MoveTarget {
     signal: AbortSignal,
   ): Promise<RemovalOutcome | "installed"> {
     this.#incoming.delete(moveId);
-    if (isLastCopy && (await this.#finishInstall(moveId, name, signal))) return "installed";
+    if ((await this.#installer.finish(moveId)) || (isLastCopy && (await this.#installLastCopy(moveId, name, signal))))
+      return "installed";
     await this.#engine.removeVolume(getStagingName(moveId, name));
     const found = await this.#engine.volume(name);
     if (found === undefined) return "absent";
     await finishMovingFiles(found.directory);
-    if (found.labels[movedByLabel] !== moveId) return "unrelated";
+    if ((await readProvenance(found)) !== moveId) return "unrelated";
     if (isLastCopy) return "modified";
     // Keep the volume if it is in use or was modified, because the move may in fact have succeeded. The leader can
     // mistake a completed move for a failed move after the cluster state is restored from a backup.
-    const { directory, users } = await requireLocalVolume(this.#engine, name);
-    const findModifiedCommand = ["find", ".", "-mindepth", "1", "-cnewer", dirname(directory), "-print", "-quit"];
+    const { directory, metadataDirectory, users } = await requireLocalVolume(this.#engine, name);
+    const findModifiedCommand = ["find", ".", "-mindepth", "1", "-cnewer", metadataDirectory, "-print", "-quit"];
     if ((await this.#engine.volumeStore.find(name))?.mark !== undefined) return "modified";
     if (users.length > 0 || (await runInVolume(directory, findModifiedCommand, signal)) !== "") return "modified";
-    await this.#engine.removeVolume(name);
+    // The engine cannot remove a volume on its own disk, and deletes no files of a host path.
+    if (isHostPath(name) || (await hasOwnDisk(directory)))
+      await this.#installer.install(moveId, [{ name, labels: omit(found.labels, [movedByLabel]), isNewCopy: true }]);
+    await removeEmptiedVolume(this.#engine, name);
     return "absent";
   }
 
   async expire({ name, fingerprint }: Operation<"expire">, signal: AbortSignal): Promise<RemovalOutcome> {
     const found = await this.#engine.volume(name);
     if (found === undefined) return "absent";
+    if (isHostPath(name) || (await hasOwnDisk(found.directory))) return "modified";
     if (found.driver !== "local" || Object.keys(found.options).length > 0 || !found.users.every(isStoppedTask))
       return "modified";
     const volume = await requireLocalVolume(this.#engine, name);

@@ -14,7 +14,10 @@ import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { StandbySource } from "./source.ts";
 import { StandbyTarget } from "./target.ts";
 
-type HandlerHost = Pick<FeatureHost, "engine" | "channels" | "clock" | "isRestoringVolume" | "pullImage" | "log">;
+type HandlerHost = Pick<
+  FeatureHost,
+  "engine" | "installer" | "channels" | "clock" | "isRestoringVolume" | "pullImage" | "log"
+>;
 
 /** A node uses either `source` or `target`. */
 interface StandbyState {
@@ -133,7 +136,7 @@ export class StandbyHandler {
   #getState(id: string): StandbyState {
     const state = this.#states.get(id) ?? {
       source: new StandbySource(this.#host, this.#leases),
-      target: new StandbyTarget(this.#host.engine, id),
+      target: new StandbyTarget(this.#host.engine, id, this.#host.installer),
       transfers: new AbortController(),
       exports: new Map(),
     };

@@ -1,15 +1,15 @@
 import { mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
-import { syncDirectory } from "../../../base/io/durable-directory.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import { getStorageName } from "../../../base/standby-storage.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { isHostPath } from "../../../model/volume/data-mount.ts";
 import { getKeptVolumeName, movedByLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
 import type {
@@ -18,21 +18,20 @@ import type {
   StandbyOperation,
   StorageReport,
 } from "../../../model/volume/standby-protocol.ts";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine, EngineVolume } from "../../engine/engine.ts";
 import type { SeedRequest } from "../../io/feature.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
-import {
-  getSubdirectory,
-  moveFiles,
-  requireLocalVolume,
-  type VolumeDirectory,
-} from "../../io/volumes/local-directory.ts";
+import { requireReplaceablePath } from "../../io/volumes/host-path.ts";
+import { hasFiles } from "../../io/volumes/installer/files.ts";
+import type { VolumeInstaller } from "../../io/volumes/installer/installer.ts";
+import { type Replacement, requireSpaceForCopies } from "../../io/volumes/installer/plan.ts";
+import { readProvenance } from "../../io/volumes/installer/provenance.ts";
+import { getSubdirectory, requireLocalVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { createExitError, flushVolume, spawnInVolume } from "../../io/volumes/process.ts";
 import {
-  keepFiles,
   listKeptVolumes,
-  rejectMountPoint,
-  removeWithContainers,
+  planReplacement,
+  removeEmptiedVolume,
   requireReplaceable,
 } from "../../io/volumes/transfer/install.ts";
 import { describeRemappedRoot, receiveChanges } from "../../io/volumes/transfer/pass.ts";
@@ -71,9 +70,11 @@ interface OpenRefresh {
 export class StandbyTarget {
   readonly #engine: Engine;
   readonly #id: string;
+  readonly #installer: VolumeInstaller;
   #refresh: OpenRefresh | undefined;
 
-  constructor(engine: Engine, id: string) {
+  constructor(engine: Engine, id: string, installer: VolumeInstaller) {
+    this.#installer = installer;
     this.#engine = engine;
     this.#id = id;
   }
@@ -95,11 +96,11 @@ export class StandbyTarget {
       throw precondition(
         "Docker's userns-remap setting differs from the source node's, so the files would have the wrong owner",
       );
-    for (const name of names) {
-      const existing = await this.#engine.volume(name);
-      if (existing !== undefined) await rejectMountPoint(name, existing);
-    }
+    // These checks would otherwise fail during the failover.
+    for (const name of names) await requireReplaceablePath(this.#engine, name);
     const storage = await createStorage(this.#engine, this.#id);
+    const sizes = names.map((name, index) => ({ name, measure: async () => source.volumes[index]?.diskBytes ?? 0 }));
+    await requireSpaceForCopies(this.#engine, storage, sizes, signal);
     const record = await readRecord(storage);
     if (record?.isInstalling === true) throw precondition("a failover is using the standby copy");
     const emptyNames = names.filter((_, index) => source.volumes[index]?.isEmpty !== false);
@@ -162,26 +163,25 @@ export class StandbyTarget {
     return null;
   }
 
-  /** Renames the current generation's directories, so no data is copied. Safe to repeat. */
+  /** The current generation's directories are the staging directories. Safe to repeat. */
   async install(operation: Operation<"install">, signal: AbortSignal): Promise<InstallReport> {
-    const { names, namesToKeep = [] } = operation;
+    const { names } = operation;
     this.#refresh = undefined;
-    const engine = this.#engine;
+    const [engine, moveId] = [this.#engine, this.#id];
+    await this.#installer.finish(moveId);
     const { storage, record } = await this.#find();
     if (record === undefined) throw precondition("the standby copy no longer exists");
-    const pending = [];
+    const replacements: Replacement[] = [];
     for (const name of names) {
       const directory = getSubdirectory(storage, record.current, name);
-      // The leader also marks a volume that was installed in place but is not committed yet.
-      const existing =
-        operation.isInPlace === true && !(await exists(directory))
-          ? await requireLocalVolume(engine, name)
-          : await requireReplaceable(engine, name, { ...operation, moveId: this.#id }, signal);
-      if (await exists(directory)) pending.push({ name, directory, existing });
-      else if (record.isInstalling !== true || existing?.labels[movedByLabel] !== this.#id)
+      if (!(await exists(directory))) {
+        // The leader also marks a volume that was installed in place but is not committed yet.
+        if (operation.isInPlace !== true) await requireReplaceable(engine, name, { ...operation, moveId }, signal);
+        if (record.isInstalling === true && (await this.#findInstalled(name)) !== undefined) continue;
         throw precondition(`the standby copy of volume ${name} no longer exists`);
-    }
-    for (const { name } of pending) {
+      }
+      const incoming = { name, from: { directory }, labels: record.labels[name] ?? {} };
+      replacements.push(await planReplacement(engine, incoming, { ...operation, moveId }, signal));
       const damage = await findDamage(storage, record, name, signal);
       if (damage !== undefined)
         throw precondition(
@@ -189,54 +189,41 @@ export class StandbyTarget {
         );
     }
     await writeRecord(storage, { ...record, isInstalling: true });
-    for (const { name, directory, existing } of pending) {
-      if (existing !== undefined && namesToKeep.includes(name)) await keepFiles(engine, name, existing, this.#id);
-      if (existing !== undefined) await removeWithContainers(engine, name, existing);
-      await engine.createVolume(name, { ...omit(record.labels[name] ?? {}, [stagingLabel]), [movedByLabel]: this.#id });
-      const volume = await requireLocalVolume(engine, name);
-      if (volume.users.length > 0) throw precondition(`a container has started to use volume ${name}`);
-      await renameDurably(directory, volume.directory);
-    }
-    return { capturedAt: record.capturedAt, keptVolumes: await listKeptVolumes(engine, names, this.#id) };
+    await this.#installer.install(moveId, replacements, signal);
+    return { capturedAt: record.capturedAt, keptVolumes: await listKeptVolumes(engine, names, moveId) };
   }
 
-  /** Returns false if a volume has been used since `install`. All volumes then stay as they are. */
+  /**
+   * Takes the files back, and installs the files that `install` has kept. Returns false if a volume has been used since
+   * `install`. All volumes then stay as they are.
+   */
   async revert({ names, isInPlace = false }: Operation<"revert">): Promise<boolean> {
     const engine = this.#engine;
+    await this.#installer.finish(this.#id);
     const { storage, record } = await this.#find();
     if (record === undefined || record.isInstalling !== true) return record !== undefined;
-    const installed = [];
+    const replacements: Replacement[] = [];
     for (const name of names) {
       const directory = getSubdirectory(storage, record.current, name);
-      const volume = await engine.volume(name);
-      if (volume?.labels[movedByLabel] !== this.#id) {
-        if (!(await exists(directory))) return false;
-      } else if (volume.users.length > 0 || (!isInPlace && (await engine.volumeStore.find(name))?.mark !== undefined))
-        return false;
-      else installed.push({ name, directory });
+      const [volume, isTaken] = [await this.#findInstalled(name), !(await exists(directory))];
+      const isMarked = !isInPlace && (await engine.volumeStore.find(name))?.mark !== undefined;
+      if (volume === undefined ? isTaken : volume.users.length > 0 || isMarked) return false;
+      const keptName = getKeptVolumeName(name, this.#id);
+      const kept = isInPlace || isHostPath(name) ? await engine.volume(keptName) : undefined;
+      const from = kept !== undefined && (await hasFiles(kept.directory)) ? { volume: keptName } : undefined;
+      const labels = omit((kept ?? volume)?.labels ?? {}, [movedByLabel]);
+      if ((volume ?? from) !== undefined)
+        replacements.push({ name, from, keepIn: { directory }, labels, isNewCopy: true });
     }
-    for (const { name, directory } of installed) {
-      if (!(await exists(directory)))
-        await renameDurably((await requireLocalVolume(engine, name)).directory, directory);
-      await engine.removeVolume(name);
-    }
-    if (isInPlace) for (const name of names) await this.#restoreKeptFiles(name);
+    await this.#installer.install(this.#id, replacements);
+    for (const { name, from } of replacements) if (from === undefined) await removeEmptiedVolume(engine, name);
     await writeRecord(storage, omit(record, ["isInstalling"]));
     return true;
   }
 
-  /** Undoes `keepFiles`. Safe to repeat. */
-  async #restoreKeptFiles(name: string): Promise<void> {
-    const engine = this.#engine;
-    const keptName = getKeptVolumeName(name, this.#id);
-    if ((await engine.volume(keptName)) === undefined) return;
-    const kept = await requireLocalVolume(engine, keptName);
-    if (!(await isEmpty(kept.directory))) {
-      await engine.createVolume(name, kept.labels);
-      await moveFiles(kept.directory, (await requireLocalVolume(engine, name)).directory);
-      engine.volumeStore.recheck?.(name);
-    }
-    await engine.removeVolume(keptName);
+  async #findInstalled(name: string): Promise<EngineVolume | undefined> {
+    const volume = await this.#engine.volume(name);
+    return volume !== undefined && (await readProvenance(volume)) === this.#id ? volume : undefined;
   }
 
   /** Returns the current generation, or one of its volumes. Nothing writes to it before the next `open`. */
@@ -383,11 +370,6 @@ async function isEmpty(directory: string): Promise<boolean> {
 
 async function exists(directory: string): Promise<boolean> {
   return (await ignoreMissingFile(readdir(directory))) !== undefined;
-}
-
-async function renameDurably(from: string, to: string): Promise<void> {
-  await rename(from, to);
-  for (const path of [dirname(to), dirname(dirname(to)), dirname(from)]) await syncDirectory(path);
 }
 
 async function readRecord(storage: VolumeDirectory): Promise<StandbyRecord | undefined> {

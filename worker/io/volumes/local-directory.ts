@@ -1,9 +1,10 @@
-import { lstat, mkdir, realpath, rename } from "node:fs/promises";
+import { lstat, realpath, rename, stat } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
 import { SkeinError } from "../../../base/error.ts";
-import { syncDirectory } from "../../../base/io/durable-directory.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { getUnshareCommand } from "../../../base/io/unshare.ts";
+import { isHostPath } from "../../../model/volume/data-mount.ts";
+import { toVolumeName } from "../../../model/volume/path-name.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
 import { requireDisk } from "../../engine/volumes/own-disk.ts";
 import { raiseOomScoreScript } from "../host/oom-score.ts";
@@ -21,11 +22,13 @@ const volumeNamePattern = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 
 export interface LocalVolume extends EngineVolume {
   readonly directory: VolumeDirectory;
+  /** The directory for Skein's own files about the volume, which containers cannot see. */
+  readonly metadataDirectory: string;
 }
 
 /**
- * Returns the volume, or throws PRECONDITION if it is not a plain volume of the `local` driver. The volume's directory
- * is the mount point that the engine reports, and must have the form `…/NAME/_data`. Set `needsData` to copy its files.
+ * Returns the volume, or throws PRECONDITION unless it is a host directory or a plain `local` volume, whose
+ * directory is the mount point that the engine reports, and must have the form `…/NAME/_data`. Set `needsData` to copy its files.
  */
 export async function requireLocalVolume(
   engine: Pick<Engine, "volume">,
@@ -34,9 +37,15 @@ export async function requireLocalVolume(
 ): Promise<LocalVolume> {
   const createVolumeError = (cause: string): SkeinError =>
     new SkeinError("PRECONDITION", { reason: `volume ${name} ${cause}` });
-  if (!volumeNamePattern.test(name)) throw createVolumeError("has an invalid name");
+  if (!volumeNamePattern.test(name) && !isHostPath(name)) throw createVolumeError("has an invalid name");
   const volume = await engine.volume(name);
   if (volume === undefined) throw createVolumeError("does not exist on the node");
+  const metadataDirectory = dirname(volume.directory);
+  if (isHostPath(name)) {
+    await requireDisk(name, volume, { needsData });
+    if ((await ignoreMissingFile(stat(name)))?.isDirectory() !== true) throw createVolumeError("is not a directory");
+    return { ...volume, metadataDirectory, directory: (await realpath(name)) as VolumeDirectory };
+  }
   if (volume.driver !== "local" || Object.keys(volume.options).length > 0)
     throw createVolumeError("has a volume driver or driver options: only plain local volumes are supported");
   const { directory } = volume;
@@ -54,31 +63,13 @@ export async function requireLocalVolume(
   await requireDisk(name, volume, { needsData });
   // Resolve symbolic links, because the path to Docker's data directory may contain one. This is safe, because
   // containers cannot change that part of the path.
-  return { ...volume, directory: (await realpath(directory)) as VolumeDirectory };
+  return { ...volume, metadataDirectory, directory: (await realpath(directory)) as VolumeDirectory };
 }
 
-/**
- * Moves all files to another volume. The rename is atomic, and fails unless that volume is empty. The empty replacement
- * for `from` is created first. After a crash, it shows that `from` is missing because its files were moved, and not
- * because they were deleted or their disk is not mounted.
- */
-export async function moveFiles(from: VolumeDirectory, to: VolumeDirectory): Promise<void> {
-  await mkdir(getReplacementPath(from), { recursive: true });
-  await syncDirectory(dirname(from));
-  await rename(from, to);
-  for (const path of [dirname(to), dirname(dirname(to))]) await syncDirectory(path);
-  await finishMovingFiles(from);
-}
-
-/** Does nothing unless `moveFiles` has renamed the directory and has not replaced it yet. */
-export async function finishMovingFiles(from: string): Promise<void> {
-  if (!isAbsolute(from) || (await lstat(from).catch(() => undefined)) !== undefined) return;
-  await ignoreMissingFile(rename(getReplacementPath(from), from));
-}
-
-/** The replacement is next to `_data`, so that the engine deletes it together with the volume. */
-function getReplacementPath(directory: string): string {
-  return join(dirname(directory), "skein-empty");
+/** Version 0.4 moved a volume's files away after it had created an empty replacement, and could crash in between. */
+export async function finishMovingFiles(directory: string): Promise<void> {
+  if (!isAbsolute(directory) || (await lstat(directory).catch(() => undefined)) !== undefined) return;
+  await ignoreMissingFile(rename(join(dirname(directory), "skein-empty"), directory));
 }
 
 const confinementScript = `${raiseOomScoreScript}
@@ -118,8 +109,9 @@ export function enterVolume(
   return ["sh", "-c", confinementScript, "sh", directory, access, ...command];
 }
 
-/** Returns a directory inside a volume that no container mounts. Each part must be a plain file name. */
-export function getSubdirectory(directory: VolumeDirectory, ...parts: readonly string[]): VolumeDirectory {
+/** Returns a directory inside a volume that no container mounts. Each part is a plain file name or a host path. */
+export function getSubdirectory(directory: VolumeDirectory, ...names: readonly string[]): VolumeDirectory {
+  const parts = names.map(toVolumeName);
   if (!parts.every((part) => volumeNamePattern.test(part))) throw new Error(`invalid directory ${parts.join("/")}`);
   return join(directory, ...parts) as VolumeDirectory;
 }

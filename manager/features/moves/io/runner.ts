@@ -210,7 +210,7 @@ export class MoveRunner {
   async #awaitStop(): Promise<void> {
     const { ContainerSpec } = getServingService(this.#service).spec.TaskTemplate;
     await this.#waitUntil(() => hasSlotStopped(this.#port.view(), this.#service, this.#move), {
-      ms: getStopGraceMs(ContainerSpec) + 2 * times.unkillableMs,
+      ms: getStopGraceMs(ContainerSpec, true) + 2 * times.unkillableMs,
       error: "the task did not stop",
     });
   }

@@ -10,6 +10,7 @@ import type { RepositoryAccess } from "../../../../model/backup/target.ts";
 import type { TaskItem } from "../../../../model/task/assignment.ts";
 import type { ContainerPlan } from "../../../engine/plan.ts";
 import { MemoryEngine } from "../../../engine/test/memory.ts";
+import { VolumeInstaller } from "../../../io/volumes/installer/installer.ts";
 import { taskWith } from "../../../test/sample.ts";
 import { BackupRunner } from "../runner.ts";
 import { createFastRepository } from "./fast-repository.ts";
@@ -31,6 +32,7 @@ export class BackupNode {
   readonly environment = { PATH: `${this.directory}/bin:${process.env["PATH"]}` };
   containerId = "";
   #stop = new AbortController();
+  installer = new VolumeInstaller(this.engine, `${this.directory}/state`, this.#stop.signal);
   #runner = this.#createRunner();
   #jobs = 0;
 
@@ -107,6 +109,8 @@ export class BackupNode {
   async restart(): Promise<void> {
     await this.#halt();
     this.#stop = new AbortController();
+    this.installer = new VolumeInstaller(this.engine, `${this.directory}/state`, this.#stop.signal);
+    await this.installer.load();
     this.#runner = this.#createRunner();
     await this.#runner.recover();
   }
@@ -124,6 +128,7 @@ export class BackupNode {
   #createRunner(): BackupRunner {
     return new BackupRunner({
       engine: this.engine,
+      installer: this.installer,
       pauseQueue: this.pauseQueue,
       clock: realClock,
       directory: `${this.directory}/state`,

@@ -1,14 +1,24 @@
 import { readdir } from "node:fs/promises";
 import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
-import { type ExistingVolumes, getKeptVolumeName, movedByLabel } from "../../../../model/volume/move-protocol.ts";
+import { isHostPath } from "../../../../model/volume/data-mount.ts";
+import {
+  type ExistingVolumes,
+  getKeptVolumeName,
+  movedByLabel,
+  stagingLabel,
+} from "../../../../model/volume/move-protocol.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../../engine/engine.ts";
 import { isMounted } from "../../../engine/volumes/mount-point.ts";
 import { label } from "../../../naming.ts";
 import { listVolumeFiles } from "../file-list.ts";
-import { type LocalVolume, moveFiles, requireLocalVolume } from "../local-directory.ts";
+import { createExistingPathError, requireReplaceablePath } from "../host-path.ts";
+import { hasFiles } from "../installer/files.ts";
+import { type Replacement, requireNoNestedMounts } from "../installer/plan.ts";
+import { hasOwnDisk, readProvenance } from "../installer/provenance.ts";
+import { type LocalVolume, requireLocalVolume } from "../local-directory.ts";
 
-/* Puts received files into the volume that a task will mount. */
+/* Decides what happens to the volumes that a move or a failover replaces. */
 
 /**
  * Returns the existing volume with this name, or undefined if there is none. Throws unless the volume is empty, is
@@ -20,41 +30,50 @@ export async function requireReplaceable(
   { moveId, replaceable, namesToKeep = [] }: ExistingVolumes & { readonly moveId: string },
   signal: AbortSignal,
 ): Promise<LocalVolume | undefined> {
-  if ((await engine.volume(name)) === undefined) return undefined;
+  await requireReplaceablePath(engine, name);
+  if ((await engine.volume(name)) === undefined || (isHostPath(name) && !(await hasFiles(name)))) return undefined;
   const volume = await requireLocalVolume(engine, name);
   if (!volume.users.every(isStoppedTask)) throw precondition(`volume ${name} already exists, and a container uses it`);
-  await rejectMountPoint(name, volume);
-  if ((await readdir(volume.directory)).length === 0) return volume;
+  await requireNoNestedMounts(name, volume.directory);
+  if ((await readdir(volume.directory)).every((entry) => entry === "lost+found")) return volume;
   // An interrupted attempt of this move installed the volume. If the move had been committed, it would have a mark.
-  const isOwn = volume.labels[movedByLabel] === moveId && volume.users.length === 0;
-  if (isOwn && (await engine.volumeStore.find(name))?.mark === undefined) return volume;
-  if (namesToKeep.includes(name) && volume.labels[movedByLabel] !== moveId) return volume;
+  const isOwn = (await readProvenance(volume)) === moveId;
+  if (isOwn && volume.users.length === 0 && (await engine.volumeStore.find(name))?.mark === undefined) return volume;
+  if (namesToKeep.includes(name) && !isOwn) return volume;
   if (replaceable.includes((await listVolumeFiles(volume.directory, { isLive: true, signal })).fingerprint))
     return volume;
+  if (isHostPath(name)) throw createExistingPathError(name);
   throw precondition(
     `volume ${name} already exists: if its data is not needed, run "skein volume rm ${name} --node NODE"`,
   );
 }
 
-/** A volume is replaced by renaming a directory, which is impossible for a mount point. */
-export async function rejectMountPoint(name: string, volume: { readonly directory: string }): Promise<void> {
-  if (await isMounted(volume.directory))
-    throw precondition(
-      `volume ${name} cannot be replaced, because ${volume.directory} is a mount point: unmount that disk and remove the volume, or choose another node`,
-    );
+/** Describes how received files replace the volume. The old files of a host path are always kept. */
+export async function planReplacement(
+  engine: Engine,
+  { name, from, labels }: Pick<Replacement, "name" | "from" | "labels">,
+  operation: ExistingVolumes & { readonly moveId: string; readonly keepsOldCopies?: boolean },
+  signal: AbortSignal,
+): Promise<Replacement> {
+  const { moveId, namesToKeep = [], keepsOldCopies = false } = operation;
+  const existing = await requireReplaceable(engine, name, operation, signal);
+  const isKept =
+    existing !== undefined &&
+    (keepsOldCopies || namesToKeep.includes(name) || isHostPath(name)) &&
+    (await readProvenance(existing)) !== moveId;
+  return {
+    name,
+    from,
+    keepIn: isKept ? { volume: getKeptVolumeName(name, moveId) } : undefined,
+    labels: { ...omit(labels, [stagingLabel]), [movedByLabel]: moveId },
+    isNewCopy: true,
+  };
 }
 
-/** Moves the files of a volume that is about to be replaced to a new volume. Safe to repeat. */
-export async function keepFiles(
-  engine: Engine,
-  name: string,
-  { directory, labels }: LocalVolume,
-  moveId: string,
-): Promise<void> {
-  if (labels[movedByLabel] === moveId || (await readdir(directory)).length === 0) return;
-  const keptName = getKeptVolumeName(name, moveId);
-  await engine.createVolume(keptName, omit(labels, [movedByLabel]));
-  await moveFiles(directory, (await requireLocalVolume(engine, keptName)).directory);
+/** Removes a volume whose files the installer has taken out. A volume on its own disk stays, and so does a host path. */
+export async function removeEmptiedVolume(engine: Engine, name: string): Promise<void> {
+  const volume = await engine.volume(name);
+  if (volume !== undefined && !(await hasOwnDisk(volume.directory))) await engine.removeVolume(name);
 }
 
 /** Asks the engine, because an interrupted attempt may have kept some of the data already. */
