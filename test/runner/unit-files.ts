@@ -77,6 +77,8 @@ export function unitFiles(): Record<Project, string[]> {
 function getProject(file: string, source: string): Project {
   if (slowFiles.includes(file)) return "slow";
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
+  // It starts managers, but every change to a stored type must run it.
+  if (file === "test/releases/releases.test.ts") return "workflow";
   if (simulation.test(file)) return "simulation";
   if (!asynchronousCode.test(source)) return "sync";
   if (integration.test(file)) return processState.test(source) ? "isolated-integration" : "integration";
