@@ -7,7 +7,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { assertPresent } from "../../../base/assert.ts";
-import { wait } from "../../../base/io/wait.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../cluster/harness/cluster.ts";
 import { fixtureDirectory, type Json, type Manifest } from "../fixture.ts";
@@ -63,10 +62,11 @@ async function compactLog(old: OldCluster): Promise<void> {
 
 /** Waits until the state has not changed for two seconds. */
 async function settle(old: OldCluster): Promise<void> {
+  let last = { index: 0, seenAt: 0 };
   await until("the cluster to settle", async () => {
     const { index } = old.state;
-    await wait(2_000, AbortSignal.timeout(90_000));
-    return old.state.index === index;
+    if (index !== last.index) last = { index, seenAt: performance.now() };
+    return performance.now() - last.seenAt >= 2_000;
   });
 }
 
