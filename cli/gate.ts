@@ -1,7 +1,6 @@
 import { ApiError } from "../client/api/api.ts";
 import { type GateUser, sendThroughGate } from "../client/api/gate.ts";
 import { escapeLine } from "../client/text/escape.ts";
-import { everyLoss } from "../model/cluster/loss.ts";
 import type { Context } from "./command.ts";
 import { confirmDataLoss } from "./confirm.ts";
 
@@ -15,10 +14,10 @@ export function withGate(context: Context, yes: boolean): Context {
         yes,
         summary: losses.map(({ Message }) => `loss: ${escapeLine(Message)}`).join("\n"),
       }),
-    accepted: [],
+    accepted: yes ? "all" : [],
   };
   const send = <Result>(write: (accept: string | undefined) => Promise<Result>): Promise<Result> =>
-    yes ? write(everyLoss) : sendThroughGate(write, user);
+    sendThroughGate(write, user);
   return {
     ...context,
     api: {

@@ -98,6 +98,10 @@ const featureExceptions = [
   // The serving spec keeps its own backup labels. `getServingService` in model/ applies the other half of that rule.
   "manager/control/service/held-update.ts",
 
+  // The gate lists lost backups and standby copies, so that one list covers every write.
+  "manager/control/gate/copies.ts",
+  "manager/control/gate/removals.ts",
+
   // The planner stores advice about lost data in a task's status, and that advice depends on backups and standby copies.
   "manager/volume/recovery.ts",
   // Several features share these rules about volume data, and features cannot import each other.

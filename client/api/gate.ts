@@ -1,4 +1,4 @@
-import { joinLossNames, type Loss } from "../../model/cluster/loss.ts";
+import { everyLoss, joinLossNames, type Loss } from "../../model/cluster/loss.ts";
 
 export interface GateUser {
   /** Returns the losses for which the leader has refused a write, and none for any other error. */
@@ -6,7 +6,7 @@ export interface GateUser {
   /** Shows the losses, and throws unless the user accepts them. */
   readonly confirm: (losses: readonly Loss[]) => Promise<void>;
   /** The losses that the user has accepted so far. A command with several writes asks only once for each loss. */
-  readonly accepted: Loss[];
+  readonly accepted: Loss[] | "all";
 }
 
 /**
@@ -17,6 +17,7 @@ export async function sendThroughGate<Result>(
   write: (accept: string | undefined) => Promise<Result>,
   { getLosses, confirm, accepted }: GateUser,
 ): Promise<Result> {
+  if (accepted === "all") return write(everyLoss);
   for (;;) {
     try {
       return await write(accepted.length === 0 ? undefined : joinLossNames(accepted));

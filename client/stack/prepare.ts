@@ -1,3 +1,5 @@
+import type { Api } from "../api/api.ts";
+import { pinImage } from "../api/image.ts";
 import type { Service } from "../../model/api/responses.ts";
 import { variablesLabel } from "../../model/labels/stack.ts";
 import { formatVariables } from "../../model/labels/variables.ts";
@@ -27,19 +29,18 @@ export async function prepareDeployment({ api, terminal }: ClientContext, reques
   const unresolved = Object.keys(compose.services ?? {}).map((key) => toFileService(request, key, existing));
   for (const service of unresolved) if (request.strayKeyServices?.includes(service.key)) rejectRemovedSettings(service);
   const { services, warnings: imageWarnings } = await resolveImages(api, request, unresolved);
+  for (const service of services) await rejectStaleDigest(api, service);
   const orphans = findOrphans(request, existing);
   const deployment = { ...request, services, existing, orphans, pruned: options.prune === true ? orphans : [] };
   const warnings = [
-    ...(await listRouteHints(api, request)),
     ...imageWarnings,
     ...(await listNetworkWarnings(api, stack, plan.networks)),
     ...(await listSharedVolumeWarnings(api, deployment)),
     ...(await listAdoptedVolumeWarnings(api, deployment)),
     ...(await listSplitVolumeWarnings(api, deployment)),
-    ...services.flatMap(describeStaleDigest),
-    ...listReservedNameWarnings(deployment),
   ];
-  for (const warning of warnings) terminal.warn(`${warning}\n`);
+  const notes = [...(await listRouteHints(api, request)), ...listReservedNameNotes(deployment)];
+  for (const text of [...notes, ...warnings]) terminal.warn(`${text}\n`);
   enforceStrict(options, warnings.length);
   return deployment;
 }
@@ -72,15 +73,18 @@ function toFileService(
 }
 
 /** A user who edits an export may change the tag, and overlook the digest after it. */
-function describeStaleDigest({ key, before, spec }: FileService): readonly string[] {
+async function rejectStaleDigest(api: Api, { key, before, spec, auth }: FileService): Promise<void> {
   const [name = "", digest] = (spec.Labels[imageLabel] ?? "").split("@");
   const [oldName = "", oldDigest] = (before?.Spec.TaskTemplate.ContainerSpec.Image ?? "").split("@");
   const [tag, oldTag] = [name, oldName].map((each) => /:([^:/]+)$/.exec(each)?.[1]);
   if (digest === undefined || digest !== oldDigest || tag === undefined || oldTag === undefined || tag === oldTag)
-    return [];
-  return [
-    `warning: service ${key} keeps the image ${oldName}, because the digest overrides the new tag: to deploy ${name}, delete @${digest}`,
-  ];
+    return;
+  // An update bot replaces a tag with another tag of the same image.
+  const task = { ...spec.TaskTemplate, ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Image: name } };
+  if ((await pinImage(api, task, auth)).task.ContainerSpec.Image.endsWith(`@${digest}`)) return;
+  throw new CliError(
+    `nothing was deployed, because service ${key} would keep the image ${oldName}: the digest overrides the new tag. To deploy ${name}, delete @${digest}`,
+  );
 }
 
 function rejectRemovedSettings(service: FileService): void {
@@ -92,10 +96,10 @@ function rejectRemovedSettings(service: FileService): void {
   );
 }
 
-function listReservedNameWarnings(deployment: Deployment): readonly string[] {
+function listReservedNameNotes(deployment: Deployment): readonly string[] {
   const names = listPrunedKeys(deployment).join(", ");
   if (names === "" || !mayShareNetwork(deployment.compose)) return [];
   return [
-    `warning: the DNS names of the removed services (${names}) stay reserved for stack ${deployment.stack}: if a service has moved to another stack, connect to STACK_SERVICE instead`,
+    `note: the DNS names of the removed services (${names}) stay reserved for stack ${deployment.stack}: if a service has moved to another stack, connect to STACK_SERVICE instead`,
   ];
 }

@@ -1,3 +1,5 @@
+import { invalid } from "../../base/error.ts";
+import { getRequestedService } from "../../model/release/hold.ts";
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Problem } from "../../model/api/live.ts";
@@ -63,6 +65,8 @@ export interface ManagerFeature extends Pick<Feature, "getSpecWarnings">, Outage
   readonly checkService?: (draft: Draft, spec: ServiceSpec, check: ServiceCheck) => readonly string[];
   /** Returns the warnings of `checkService` that come from measurements. A stack revision reports them as notes. */
   readonly listMeasuredCosts?: (view: View, spec: ServiceSpec, id: ServiceId, now: Instant) => readonly string[];
+  /** Returns the warnings of `checkService` that need no attention. A stack revision reports them as notes. */
+  readonly listSpecNotes?: (view: View, spec: ServiceSpec) => readonly string[];
   /** Throws if the node must not be removed without `--force`. */
   readonly checkNodeRemoval?: (view: View, id: NodeId) => void;
   /** Discards the work that was in progress in an older state, after `swarm restore` or `--force-new-cluster`. */
@@ -121,4 +125,18 @@ export interface Notice {
 /** A step of a stack revision can fail, but its warnings are discarded: the revision warns only about its final state. */
 export function isRevisionStep({ context, beforeRevision }: ServiceCheck): boolean {
   return context.execute !== undefined && beforeRevision === undefined;
+}
+
+/**
+ * Throws for a harmful setting that the spec introduces. A service that already has the setting can still be updated,
+ * and a rollback is never refused.
+ */
+export function rejectNewRisk(
+  describe: (spec: ServiceSpec) => string | undefined,
+  spec: ServiceSpec,
+  { service, isRollback, beforeRevision }: ServiceCheck,
+): void {
+  const risk = isRollback === true || beforeRevision !== undefined ? undefined : describe(spec);
+  if (risk !== undefined && (service === undefined || describe(getRequestedService(service).spec) === undefined))
+    throw invalid(risk);
 }

@@ -46,7 +46,7 @@ export interface CommandEnvelope {
   readonly askedFrom?: string;
   /** The permissions to enforce. Absent for admins, and for commands that managers and nodes issue automatically. */
   readonly caller?: Caller;
-  /** The names of the losses that the user accepts. Absent for automatic commands, which the gate does not check. */
+  /** The names of the losses that the user accepts. */
   readonly accept?: readonly string[];
 }
 

@@ -46,7 +46,7 @@ const invalidCases: readonly InvalidCase[] = [
   {
     what: "a misspelled skein label",
     labels: { "skein.min-availabel": "2" },
-    text: "label skein.min-availabel is unknown; valid labels are skein.affinity, skein.autoscale, skein.autoscale.cpu,",
+    text: "label skein.min-availabel is unknown; valid labels are skein.accept, skein.affinity, skein.autoscale, skein.autoscale.cpu,",
   },
   {
     what: "an unknown pull policy",

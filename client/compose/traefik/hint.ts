@@ -8,10 +8,10 @@ export function listTraefikHints(stack: string, compose: Compose): readonly stri
   return convertTraefikLabels(stack, compose).map(formatHint);
 }
 
-/** Returns a warning that ends with the lines to add to the service, indented as in a typical compose file. */
+/** Returns a note that ends with the lines to add to the service, indented as in a typical compose file. */
 function formatHint({ key, labels, notes }: ConvertedService): string {
-  const warning = `warning: service ${key} has Traefik labels, but no service in the cluster runs Traefik`;
-  if (Object.keys(labels).length === 0) return `${warning}:\n${notes.map((note) => `  ${note}\n`).join("")}`;
+  const heading = `note: service ${key} has Traefik labels, but no service in the cluster runs Traefik`;
+  if (Object.keys(labels).length === 0) return `${heading}:\n${notes.map((note) => `  ${note}\n`).join("")}`;
   const http = escapeDollars(exportRoutes(labels, ({ name }) => name));
   const isHeld = Object.keys(labels).some((label) => label.endsWith(".maintenance"));
   const comments = [
@@ -24,5 +24,5 @@ function formatHint({ key, labels, notes }: ConvertedService): string {
     ...comments.map((comment) => `# ${comment.replace(/\s+/g, " ")}`),
     ...stringify({ "x-skein": { http } }, { lineWidth: 0 }).trimEnd().split("\n"),
   ];
-  return `${warning}. To use Skein's own proxy, add these lines to the service:\n${lines.map((line) => `    ${line}\n`).join("")}`;
+  return `${heading}. To use Skein's own proxy, add these lines to the service:\n${lines.map((line) => `    ${line}\n`).join("")}`;
 }

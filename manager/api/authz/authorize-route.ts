@@ -28,7 +28,7 @@ export function withAuthorization(route: ClusterRoute): ClusterRoute {
       const { caller } = call;
       const accept = call.query.getAll("accept").flatMap(splitLossNames);
       const managerWithAuthor = withSubmit(manager, (command, signal) =>
-        manager.submit({ ...command, ...getAuthor(caller), accept }, signal),
+        manager.submit({ ...command, ...getAuthor(caller), ...(accept.length > 0 && { accept }) }, signal),
       );
       return route.handle(
         caller.role === "admin" ? managerWithAuthor : restrictManager(caller, managerWithAuthor),

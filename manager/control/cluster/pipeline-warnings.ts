@@ -1,3 +1,4 @@
+import { invalid } from "../../../base/error.ts";
 import { isPreviewScope } from "../../../base/preview.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
 import { type ClaimRule, isGithubIssuer } from "../../../model/cluster/oidc.ts";
@@ -8,7 +9,12 @@ type PipelineGrant = Pick<Grant, "name" | "role" | "stacks" | "oidc">;
 const protectedClaim = /^(?:sub|ref_protected|environment)$/;
 const branchClaim = /^(?:ref|ref_path|workflow_ref)$/;
 
-/** Warns if a grant lets code that has not been merged change more than previews, or was probably meant for a pipeline. */
+const everyPullRequest = "every pull request";
+
+/**
+ * Warns if a grant lets code that has not been merged change more than previews, or was probably meant for a pipeline.
+ * Throws if that code includes pull requests, which anyone may be able to open.
+ */
 export function listPipelineWarnings({ name, role, stacks, oidc }: PipelineGrant): readonly string[] {
   if (oidc === undefined) return [];
   if (!oidc.isPipeline)
@@ -16,6 +22,7 @@ export function listPipelineWarnings({ name, role, stacks, oidc }: PipelineGrant
       ? [`the grant ${name} is for people who sign in at ${oidc.issuer}: for a pipeline, add --issuer`]
       : [];
   const problem = role === "view" || stacks?.every(isPreviewScope) ? undefined : findUnreviewedCode(oidc);
+  if (problem?.code === everyPullRequest) throw invalid(`${problem.code} could use the grant ${name}: ${problem.fix}`);
   return problem === undefined ? [] : [`${problem.code} can use the grant ${name}: ${problem.fix}`];
 }
 
@@ -23,7 +30,7 @@ function findUnreviewedCode(rule: ClaimRule): { readonly code: string; readonly 
   const { sub = "", ref, event_name: event, pipeline_source: source } = rule.claims;
   const names = Object.keys(rule.claims);
   if (event?.startsWith("pull_request") || source === "merge_request_event" || sub.endsWith(":pull_request"))
-    return { code: "every pull request", fix: "limit it to previews with --stack 'STACK--*'" };
+    return { code: everyPullRequest, fix: "limit it to previews with --stack 'STACK--*'" };
   if (names.some((claim) => protectedClaim.test(claim))) return undefined;
   if (!names.some((claim) => branchClaim.test(claim)))
     return {

@@ -114,6 +114,6 @@ export function checkAndRemoveNode(
   const labels = [draft.node(command.id)?.spec.Labels ?? {}];
   // The reasons that no confirmation can overcome are reported first.
   const result = removeNode(draft, command, context);
-  passGate(losses, { accept: command.accept, holder: "node", labels });
+  passGate(losses, { command, holder: "node", labels });
   return result;
 }

@@ -43,7 +43,7 @@ export const serviceCommands = {
       removeUnneededReservations(draft, command.spec.Labels[stackLabel], context);
       recordComposeOrigin(draft, result.id, command.composeFile);
       const warnings = checkSharedNames(draft, { ...command, id: result.id }, context.now);
-      return { ...result, warnings: [...gateService(draft, result.id, command), ...result.warnings, ...warnings] };
+      return { ...result, warnings: [...gateService(draft, result.id, command, context), ...result.warnings, ...warnings] };
     },
   },
   updateService: {
@@ -58,7 +58,7 @@ export const serviceCommands = {
       shareImage(draft, command, context);
       const result = updateService(draft, command, context);
       recordComposeOrigin(draft, command.id, command.composeFile);
-      const losses = command.rollback ? [] : gateService(draft, command.id, command);
+      const losses = command.rollback ? [] : gateService(draft, command.id, command, context);
       return { ...result, warnings: [...losses, ...result.warnings, ...checkSharedNames(draft, command, context.now)] };
     },
   },

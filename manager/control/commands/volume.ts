@@ -36,7 +36,7 @@ export const volumeCommands = {
     apply: (draft, command, context) => {
       const losses = listForgottenData(draft, command.name, command.nodeId);
       const result = forgetVolume(draft, command, context);
-      passGate(losses, { accept: command.accept, holder: "none" });
+      passGate(losses, { command, holder: "none" });
       return result;
     },
   },

@@ -19,7 +19,7 @@ const protections: readonly Protection[] = [
   {
     kind: "backups",
     title: "backups",
-    labels: "skein.backup.*",
+    labels: "skein.backup.to",
     listSources: (spec) => getBackupPolicy(spec)?.sources ?? [],
   },
   {

@@ -5,7 +5,8 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 /* The one place that refuses a harmful write. A rollback never comes here: it keeps the things that `listLosses` names. */
 
 export interface Acceptance {
-  readonly accept: CommandEnvelope["accept"];
+  /** A command without an author comes from the managers themselves, and is never refused. */
+  readonly command: Pick<CommandEnvelope, "by" | "accept">;
   readonly holder: LabelHolder;
   /** The labels of the objects that the request writes or removes. */
   readonly labels?: readonly Labels[];
@@ -18,8 +19,9 @@ export function passGate(losses: readonly Loss[], acceptance: Acceptance): reado
   return losses.map(({ Message }) => Message);
 }
 
-export function listUnaccepted(losses: readonly Loss[], { accept, labels = [] }: Acceptance): readonly Loss[] {
-  if (losses.length === 0 || accept === undefined || accept.includes(everyLoss)) return [];
+export function listUnaccepted(losses: readonly Loss[], { command, labels = [] }: Acceptance): readonly Loss[] {
+  const { by, accept = [] } = command;
+  if (losses.length === 0 || by === undefined || accept.includes(everyLoss)) return [];
   const names = new Set([...accept, ...labels.flatMap(listAcceptedNames)]);
   return losses.filter(({ Name }) => !names.has(Name));
 }

@@ -165,6 +165,13 @@ test("sends the losses to a user who is restricted to the stack", async () => {
   await expect(client.deploy({ db: pg("shop_new") })).rejects.toMatchObject({ losses: [{ Name: "shop_old" }] });
 });
 
+test("rejects a live standby copy of a database, but not of other files", async () => {
+  const live = "skein.standby=1h skein.standby.mode=live";
+  await expect(cluster.deploy({ db: `${pg("data")} ${live}` })).rejects.toThrow("may not start from a live standby copy");
+  const { Warnings, Notes } = await cluster.deploy({ web: `volume=files:/uploads ${live}` });
+  expect([Warnings, Notes]).toEqual([Notes, [expect.stringContaining("needs a second active node")]]);
+});
+
 describe("a database image without a version", () => {
   test("is older if the service has used it first, so the upgrade may be repeated", async () => {
     for (const tag of ["blue", "green"]) expect(await refuse({ db: pg("data", tag) })).toEqual([]);

@@ -1,14 +1,18 @@
 import { complete } from "../../../base/pausable.ts";
 import type { CommandEnvelope } from "../../../model/cluster/command.ts";
 import type { Draft } from "../../store/draft.ts";
+import type { Context } from "../context.ts";
 import { passGate } from "./gate.ts";
 import { listLosses } from "./losses.ts";
 import { compareService } from "./transition.ts";
 
-/** Checks the write of one service, which must be the draft's only change. A stack deploy is checked as a whole instead. */
-export function gateService(draft: Draft, id: string | undefined, { accept }: CommandEnvelope): readonly string[] {
+/**
+ * Checks the write of one service, which must be the draft's only change. A compound command, such as a
+ * stack deploy, is checked as a whole instead.
+ */
+export function gateService(draft: Draft, id: string | undefined, command: CommandEnvelope, context: Context): readonly string[] {
   const service = id === undefined ? undefined : draft.get("service", id);
-  if (accept === undefined || service === undefined) return [];
+  if (command.by === undefined || context.execute !== undefined || service === undefined) return [];
   const losses = complete(listLosses(compareService(draft.base, draft, service)));
-  return passGate(losses, { accept, holder: "service", labels: [service.spec.Labels] });
+  return passGate(losses, { command, holder: "service", labels: [service.spec.Labels] });
 }

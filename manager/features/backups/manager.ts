@@ -1,4 +1,4 @@
-import type { ManagerFeature } from "../feature.ts";
+import { type ManagerFeature, rejectNewRisk } from "../feature.ts";
 import { checkRestic } from "./api/doctor.ts";
 import { assignments } from "./assignments.ts";
 import { commands } from "./control/commands.ts";
@@ -6,12 +6,14 @@ import { requestReadBacks } from "./control/damage.ts";
 import { dropUnfinishedRuns } from "./control/runs.ts";
 import { rejectUnknownTarget } from "./control/targets.ts";
 import { createBackupController } from "./io/backup-controller.ts";
-import { listPauseWarnings } from "./pause-warning.ts";
+import { describeMissingPause, listPauseWarnings } from "./pause-warning.ts";
 
 export const managerFeature: ManagerFeature = {
   commands,
   createControllers: (port) => [createBackupController(port)],
-  checkService: (draft, spec, { service }) => {
+  checkService: (draft, spec, check) => {
+    const { service } = check;
+    rejectNewRisk(describeMissingPause, spec, check);
     rejectUnknownTarget(draft, spec, service);
     return listPauseWarnings(draft, spec, service?.id);
   },

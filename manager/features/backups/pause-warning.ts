@@ -15,19 +15,17 @@ export function listPauseWarnings(
   spec: ServiceSpec,
   id: ServiceId | undefined,
 ): readonly string[] {
-  return [...describeLongPause(view, spec, id), ...describeMissingPause(spec)];
+  return [...describeLongPause(view, spec, id), ...[describeMissingPause(spec) ?? []].flat()];
 }
 
-function describeMissingPause(spec: ServiceSpec): readonly string[] {
+export function describeMissingPause(spec: ServiceSpec): string | undefined {
   const policy = getBackupPolicy(spec);
-  if (policy?.mode !== "live" || policy.command !== undefined) return [];
+  if (policy?.mode !== "live" || policy.command !== undefined) return undefined;
   const mount = spec.TaskTemplate.ContainerSpec.Mounts?.find(
     (each) => policy.sources.includes(each.Source ?? "") && isDatabaseDirectory(spec, each),
   );
-  if (mount === undefined) return [];
-  return [
-    `service ${spec.Name} has a database in ${mount.Target}, which may not start from a live backup: remove ${backupLabel.mode}=live, or back up a dump with ${backupLabel.command}`,
-  ];
+  if (mount === undefined) return undefined;
+  return     `service ${spec.Name} has a database in ${mount.Target}, which may not start from a live backup: remove ${backupLabel.mode}=live, or back up a dump with ${backupLabel.command}`;
 }
 
 /** Announces the pause of the next backup if the last one was long, unless the user has chosen a limit. */

@@ -30,11 +30,20 @@ export function listSpecWarnings(
     warnings.push(
       describeMissingNode(view, spec),
       describeSlowHealthCheck(spec, policy),
-      describeLiveDatabase(spec, policy),
+      describeLiveDatabase(spec),
       id && describeNewVolumes(view, spec, id),
     );
   if (id !== undefined) warnings.push(...listCostWarnings(view, spec, id, now));
   return [...new Set(warnings.filter((warning) => warning !== undefined))];
+}
+
+/** Returns the obstacles that go away without a change of the service, or that only delay the copies. */
+export function listSpecNotes(view: View, spec: ServiceSpec): readonly string[] {
+  const policy = getStandbyPolicy(spec);
+  if (policy === undefined) return [];
+  const usable = [...view.nodes()].filter((node) => node.spec.Availability === "active" && node.status.state !== "down");
+  const missingNode = usable.length < 2 ? describeMissingNode(view, spec) : undefined;
+  return [missingNode, describeSlowHealthCheck(spec, policy)].filter((note) => note !== undefined);
 }
 
 function isAllowed({ TaskTemplate }: ServiceSpec, node: Node): boolean {
@@ -79,8 +88,8 @@ function describeNewVolumes(view: View, spec: ServiceSpec, id: ServiceId): strin
   return undefined;
 }
 
-function describeLiveDatabase(spec: ServiceSpec, { mode }: StandbyPolicy): string | undefined {
-  if (mode !== "live") return undefined;
+export function describeLiveDatabase(spec: ServiceSpec): string | undefined {
+  if (getStandbyPolicy(spec)?.mode !== "live") return undefined;
   const mount = spec.TaskTemplate.ContainerSpec.Mounts?.find(
     (each) => each.Type === "volume" && isDatabaseDirectory(spec, each),
   );

@@ -91,14 +91,18 @@ test.each([
   expect(await inspect()).toEqual(before);
 });
 
-test("warns if a service mounts the DNS credential", async () => {
+test("rejects a DNS credential that a service mounts, and trust in every client", async () => {
   const { body } = await manager.request("POST", "/secrets/create", { Name: "token", Data: btoa("token") });
   const Secrets = [{ SecretID: body.ID, SecretName: "token", File: { Name: "token", ...currentUser, Mode: 256 } }];
   const TaskTemplate = { ContainerSpec: { Image: "busybox", Secrets } };
   expect((await manager.request("POST", "/services/create", { Name: "web", TaskTemplate })).status).toBe(201);
   expect(await run("ingress update --dns-provider cloudflare --dns-secret token")).toMatchObject({
-    exitCode: 0,
+    exitCode: 1,
     stderr: expect.stringContaining("service web mounts secret token"),
+  });
+  expect(await run("ingress update --trusted-proxy-add 0.0.0.0/0")).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("would let any client forge its address"),
   });
 });
 

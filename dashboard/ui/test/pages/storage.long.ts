@@ -330,8 +330,7 @@ describe("stacks", () => {
     await page.getByRole("textbox", { name: "Compose file" }).getByText("/data").waitFor();
     await user.visit("/stacks/shop");
     await user.press("Remove");
-    await dialog().getByText("skein stack rm shop").waitFor();
-    await user.press("Remove", dialog());
+    await submitLoss("skein stack rm shop");
     await expect
       .poll(() => storage.simulation.settle().state.serviceByName("shop_db"), { timeout: 30_000 })
       .toBeUndefined();

@@ -19,6 +19,6 @@ export function restoreThroughGate(
   if (command.isDryRun === true || findPreview(draft, Labels) !== undefined) return result;
   const queued = draft.changes().flatMap((change) => (change.table === "backupRun" && change.row) || []);
   const volumes = queued.flatMap((run) => (run.kind === "restore" && run.volumes) || []);
-  passGate(listRestoreLosses(Name, volumes), { accept: command.accept, holder: "none" });
+  passGate(listRestoreLosses(Name, volumes), { command, holder: "none" });
   return result;
 }

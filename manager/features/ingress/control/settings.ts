@@ -27,18 +27,20 @@ export function updateIngress(draft: Draft, update: IngressUpdate, { now }: Cont
     if (name !== "" && !draft.has("secret", "name", nameKey(name)))
       throw new SkeinError("NOT_FOUND", { kind: "secret", name });
   }
+  const everyone = update.addedProxies.find((block) => block.endsWith("/0"));
+  if (everyone !== undefined)
+    throw invalid(
+      `trusted proxy ${everyone} would let any client forge its address, and pass every allow list: name the addresses of the load balancer`,
+    );
+  const [exposure] = listExposedSecrets(draft, update);
+  if (exposure !== undefined) throw invalid(exposure);
   if (JSON.stringify(settings) !== JSON.stringify(row.settings))
     draft.put("ingress", dropUnlistedNames({ ...row, settings, settingsChangedAt: now }));
-  const trustsAllClients = update.addedProxies.some((block) => block.endsWith("/0"));
-  const warning = "every client is now a trusted proxy, so any client can forge its address in X-Forwarded-For";
-  return {
-    id: ingressId,
-    warnings: [...(trustsAllClients ? [warning] : []), ...listExposedSecrets(draft, update), ...nameWarnings],
-  };
+  return { id: ingressId, warnings: nameWarnings };
 }
 
 /**
- * Returns warnings for services that already mount a secret that the ingress settings will use. From now on only an
+ * Describes the services that already mount a secret that the ingress settings will use. From now on only an
  * admin can mount such a secret, but existing mounts remain.
  */
 function listExposedSecrets(draft: Draft, { values }: IngressUpdate): readonly string[] {

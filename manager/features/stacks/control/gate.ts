@@ -14,7 +14,7 @@ interface GateResult {
 /** Checks a whole deploy, so that it is refused before its first step. Any service of the file may have the label. */
 export function* gateDeploy(
   transition: Transition,
-  { accept, isDryRun }: Pick<CommandEnvelope, "accept"> & { readonly isDryRun?: boolean },
+  command: Pick<CommandEnvelope, "by" | "accept"> & { readonly isDryRun?: boolean },
 ): Pausable<GateResult> {
   const isPreview = transition.before.stack(transition.stack)?.preview !== undefined;
   // A preview's data is disposable, but its URLs are public.
@@ -22,7 +22,7 @@ export function* gateDeploy(
     ({ Kind }) => !isPreview || Kind === "access" || Kind === "variable",
   );
   const labels = transition.services.flatMap(({ after }) => (after === undefined ? [] : [after.spec.Labels]));
-  const acceptance = { accept, holder: "service", labels } as const;
-  if (isDryRun !== true) passGate(losses, acceptance);
+  const acceptance = { command, holder: "service", labels } as const;
+  if (command.isDryRun !== true) passGate(losses, acceptance);
   return { losses, unaccepted: listUnaccepted(losses, acceptance) };
 }

@@ -38,6 +38,9 @@ export function* listWarnings(
   const notes = [
     ...overwritten.flatMap(({ text, isNote }) => (isNote ? text : [])),
     ...listLeftServices(transition, unlisted),
+    ...(yield* flatMapPausably(transition.changed, ({ after }) =>
+      context.features.flatMap(({ listSpecNotes }) => (after && listSpecNotes?.(transition.after, after.spec)) ?? []),
+    )),
   ];
   return { warnings, notes };
 }

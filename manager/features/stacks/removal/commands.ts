@@ -1,15 +1,15 @@
-import type { Pausable } from "../../../base/pausable.ts";
-import type { CommandEnvelope, CommandResult } from "../../../model/cluster/command.ts";
-import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
-import { stackLabel } from "../../../model/labels/affinity.ts";
-import { getIdParameter, respondWithWarningList } from "../../api/command-route.ts";
-import type { CommandTable } from "../../control/commands/definition.ts";
-import { passGate } from "../../control/gate/gate.ts";
-import { listLosses } from "../../control/gate/losses.ts";
-import { createDraft, type Draft } from "../../store/draft.ts";
-import { requireStackAccess } from "./api/deploy-routes.ts";
-import { listServices } from "./history.ts";
-import { compareStates } from "./warnings/transition.ts";
+import type { Pausable } from "../../../../base/pausable.ts";
+import type { CommandEnvelope, CommandResult } from "../../../../model/cluster/command.ts";
+import { type Loss, toLossName } from "../../../../model/cluster/loss.ts";
+import { stackLabel } from "../../../../model/labels/affinity.ts";
+import { getIdParameter, respondWithWarningList } from "../../../api/command-route.ts";
+import type { CommandTable } from "../../../control/commands/definition.ts";
+import { passGate } from "../../../control/gate/gate.ts";
+import { listLosses } from "../../../control/gate/losses.ts";
+import { createDraft, type Draft } from "../../../store/draft.ts";
+import { requireStackAccess } from "../api/deploy-routes.ts";
+import { listServices } from "../history.ts";
+import { compareStates } from "../warnings/transition.ts";
 
 /** Takes a whole stack through the gate. The client then removes the stack's objects through Docker's routes. */
 interface RemovalCommand {
@@ -17,7 +17,7 @@ interface RemovalCommand {
   readonly id: string;
 }
 
-declare module "../../../model/cluster/command.ts" {
+declare module "../../../../model/cluster/command.ts" {
   interface CommandTypes {
     readonly stackRemoval: RemovalCommand;
   }
@@ -40,14 +40,15 @@ export const removalCommands: CommandTable<RemovalCommand> = {
   },
 };
 
-function* admitRemoval(draft: Draft, { id, accept }: RemovalCommand & CommandEnvelope): Pausable<CommandResult> {
+function* admitRemoval(draft: Draft, command: RemovalCommand & CommandEnvelope): Pausable<CommandResult> {
+  const { id } = command;
   const [services, outcome] = [listServices(draft, id), createDraft(draft)];
   for (const service of services) outcome.drop("service", service.id);
   const losses = yield* listLosses(compareStates(id, draft, outcome));
   // The volumes stay, but their data may be useless without its passwords and keys.
   const secrets = losses.some(({ Kind }) => Kind === "data") ? listSecretLosses(draft, id) : [];
   const labels = services.map(({ spec }) => spec.Labels);
-  return { warnings: passGate([...losses, ...secrets], { accept, holder: "none", labels }) };
+  return { warnings: passGate([...losses, ...secrets], { command, holder: "none", labels }) };
 }
 
 function listSecretLosses(draft: Draft, stack: string): readonly Loss[] {

@@ -1,0 +1,174 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { request } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { json } from "node:stream/consumers";
+import fc from "fast-check";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { Loss } from "../../model/cluster/loss.ts";
+import { Cluster } from "./cluster.ts";
+import { skein } from "./session.ts";
+
+/* Moves a database between random states with each kind of client, and compares the gate with a model of the losses. */
+
+let cluster: Cluster;
+let directory: string;
+beforeAll(async () => {
+  cluster = await Cluster.start();
+  directory = mkdtempSync(join(tmpdir(), "skein-gate-"));
+  const target = { url: "/backups", key: "key", credentials: {} };
+  cluster.world.mustRun({ kind: "addBackupTarget", id: "offsite", target });
+});
+afterAll(async () => {
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+const choices = {
+  volume: ["old", "new"],
+  version: [15, 16],
+  replicas: [3, 2, 1],
+  // From the narrowest to the widest.
+  allow: ["10.1.0.0/16", "10.0.0.0/8", ""],
+  backup: ["offsite", ""],
+  standby: ["1h", ""],
+  password: ["one", "two", ""],
+} as const;
+type State = { readonly [Key in keyof typeof choices]: (typeof choices)[Key][number] };
+
+/** The model. It shares no code with the gate. */
+function listExpected(from: State, to: State): readonly string[] {
+  const keepsData = from.volume === to.volume;
+  const conditions = {
+    access: choices.allow.indexOf(to.allow) > choices.allow.indexOf(from.allow),
+    backups: keepsData && from.backup !== "" && to.backup === "",
+    data: !keepsData,
+    image: keepsData && to.version < from.version,
+    majority: from.replicas === 3 && to.replicas === 1,
+    standby: keepsData && from.standby !== "" && to.standby === "",
+    variable: from.password !== "" && to.password === "",
+  };
+  return Object.entries(conditions).flatMap(([kind, isLost]) => (isLost ? kind : []));
+}
+
+function toLabels(stack: string, { allow, backup, standby }: State): Record<string, string> {
+  const settings = { "http.host": `${stack}.test`, "http.port": "80", "http.allow": allow, "backup.to": backup, standby };
+  return Object.fromEntries(Object.entries(settings).flatMap(([key, value]) => (value ? [[`skein.${key}`, value]] : [])));
+}
+
+const [Hostname, Target] = ["db-{{.Task.Slot}}", "/var/lib/postgresql/data"];
+const toSource = (stack: string, { volume }: State): string => `${stack}_${volume}-{{.Task.Slot}}`;
+
+function toSpec(stack: string, state: State, labels = {}): object {
+  const Mounts = [{ Type: "volume", Source: toSource(stack, state), Target }];
+  const ContainerSpec = { Image: `postgres:${state.version}`, Hostname, Mounts, Env: [`PASSWORD=${state.password}`] };
+  return {
+    Name: `${stack}_db`,
+    Labels: { "com.docker.stack.namespace": stack, ...toLabels(stack, state), ...labels },
+    Mode: { Replicated: { Replicas: state.replicas } },
+    TaskTemplate: { ContainerSpec },
+  };
+}
+
+function readState(stack: string): State {
+  const { Labels, Mode, TaskTemplate } = cluster.world.state.serviceByName(`${stack}_db`).spec;
+  const { Image, Mounts, Env } = TaskTemplate.ContainerSpec;
+  return {
+    volume: /_(old|new)-/.exec(Mounts[0].Source)[1],
+    version: Number(Image.split(":")[1]),
+    replicas: Mode.Replicated.Replicas,
+    allow: Labels["skein.http.allow"] ?? "",
+    backup: Labels["skein.backup.to"] ?? "",
+    standby: Labels["skein.standby"] ?? "",
+    password: Env[0].split("=")[1],
+  };
+}
+
+/** Returns the names of the refused losses. */
+function post(path: string, body: object): Promise<readonly string[]> {
+  const socketPath = cluster.host.replace("unix://", "");
+  return new Promise((resolve, reject) => {
+    request({ socketPath, path, method: "POST", headers: { "content-type": "application/json" } }, (response) => {
+      json(response).then(({ message, Losses }: { message?: string; Losses?: Loss[] }) => {
+        if (message !== undefined && Losses === undefined) reject(new Error(message));
+        else resolve((Losses ?? []).map(({ Name }) => Name));
+      }, reject);
+    }).end(JSON.stringify(body));
+  });
+}
+
+type Client = (stack: string, state: State, accept: readonly string[]) => Promise<readonly string[]>;
+
+const clients: Record<string, Client> = {
+  async skein(stack, state, accept) {
+    const labels = { ...toLabels(stack, state), ...(accept.length > 0 && { "skein.accept": accept.join() }) };
+    const db = {
+      image: `postgres:${state.version}`,
+      hostname: Hostname,
+      // biome-ignore lint/suspicious/noTemplateCurlyInString: This is a variable of the compose file.
+      environment: { PASSWORD: "${PASSWORD}" },
+      volumes: [`data:${Target}`],
+      deploy: { replicas: state.replicas, labels },
+    };
+    const file = { services: { db }, volumes: { data: { name: toSource(stack, state) } } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+    const options = { host: cluster.host, directory, environment: { PASSWORD: state.password } };
+    const { exitCode, stderr } = await skein(["stack", "deploy", "-d", "--resolve-image=never", stack], options);
+    const names = /label skein\.accept=(\S+)/.exec(stderr)?.[1]?.split(",") ?? [];
+    expect(exitCode, stderr).toBe(names.length === 0 ? 0 : 1);
+    return names;
+  },
+  "the Docker API"(stack, state, accept) {
+    const service = cluster.world.state.serviceByName(`${stack}_db`);
+    const path = service ? `/services/${service.id}/update?version=${service.meta.version}` : "/services/create";
+    return post(path, toSpec(stack, state, { "skein.accept": accept.join() }));
+  },
+  "the dashboard's deploy route": (stack, state, accept) =>
+    post(`/skein/v1/stacks/${stack}/deploy?accept=${encodeURIComponent(accept.join())}`, {
+      Services: [{ Spec: toSpec(stack, state) }],
+    }),
+};
+
+const anyState = fc.record(
+  Object.fromEntries(Object.entries(choices).map(([key, values]) => [key, fc.constantFrom(...values)])),
+  { noNullPrototype: true },
+);
+const toKind = (name: string): string => /^(\w+):/.exec(name)?.[1] ?? "data";
+let stacks = 0;
+
+test.each(Object.entries(clients))(
+  "through %s, a write loses nothing, is refused without a change, or has each loss accepted",
+  { timeout: 120_000 },
+  async (_, write) => {
+    const seen = new Set<string>();
+    const property = fc.asyncProperty(anyState, anyState, fc.nat(), async (from, to, omitted) => {
+      stacks += 1;
+      const stack = `s${stacks}`;
+      expect(await write(stack, from, [])).toEqual([]);
+      const row = cluster.world.state.serviceByName(`${stack}_db`);
+      const names = await write(stack, to, []);
+      expect(names.map(toKind).sort()).toEqual(listExpected(from, to));
+      if (names.length > 0) {
+        const index = omitted % names.length;
+        expect(await write(stack, to, names.toSpliced(index, 1))).toEqual([names[index]]);
+        expect(cluster.world.state.serviceByName(`${stack}_db`)).toBe(row);
+        expect(await write(stack, to, names)).toEqual([]);
+      }
+      expect(readState(stack)).toEqual(to);
+      for (const kind of listExpected(from, to).join() === "" ? ["none"] : names.map(toKind)) seen.add(kind);
+      cluster.world.mustRun({ kind: "removeService", id: row.id });
+    });
+    const best = { volume: "old", version: 16, replicas: 3, allow: "10.1.0.0/16", backup: "offsite", standby: "1h", password: "one" };
+    const worst = { volume: "old", version: 15, replicas: 1, allow: "", backup: "", standby: "", password: "" };
+    await fc.assert(property, {
+      numRuns: Number(process.env["RUNS"] ?? 20),
+      seed: Number(process.env["SEED"] ?? 1),
+      examples: [
+        [best, worst, 0],
+        [worst, best, 0],
+      ],
+      endOnFailure: true,
+    });
+    expect([...seen].sort()).toEqual(["access", "backups", "data", "image", "majority", "none", "standby", "variable"]);
+  },
+);
