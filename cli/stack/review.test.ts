@@ -109,7 +109,10 @@ networks: { front: { internal: true } }
     expect((await run("stack export --revision 1 shop")).stdout).toBe(stdout);
     expect((await deploy(stdout, "--dry-run --strict")).stdout).toMatch(/^(keep .*\n)+$/);
     const retagged = stdout.replaceAll("web:1@", "web:2@");
-    expect(await deploy(retagged)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("digest overrides the new tag") });
+    expect(await deploy(retagged)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("digest overrides the new tag"),
+    });
     cluster.resolveImages({ Descriptor: { digest } });
     expect(await deploy(retagged)).toMatchObject({ exitCode: 0, stderr: "" });
   });

@@ -52,8 +52,16 @@ function listExpected(from: State, to: State): readonly string[] {
 }
 
 function toLabels(stack: string, { allow, backup, standby }: State): Record<string, string> {
-  const settings = { "http.host": `${stack}.test`, "http.port": "80", "http.allow": allow, "backup.to": backup, standby };
-  return Object.fromEntries(Object.entries(settings).flatMap(([key, value]) => (value ? [[`skein.${key}`, value]] : [])));
+  const settings = {
+    "http.host": `${stack}.test`,
+    "http.port": "80",
+    "http.allow": allow,
+    "backup.to": backup,
+    standby,
+  };
+  return Object.fromEntries(
+    Object.entries(settings).flatMap(([key, value]) => (value ? [[`skein.${key}`, value]] : [])),
+  );
 }
 
 const [Hostname, Target] = ["db-{{.Task.Slot}}", "/var/lib/postgresql/data"];
@@ -158,7 +166,15 @@ test.each(Object.entries(clients))(
       for (const kind of listExpected(from, to).join() === "" ? ["none"] : names.map(toKind)) seen.add(kind);
       cluster.world.mustRun({ kind: "removeService", id: row.id });
     });
-    const best = { volume: "old", version: 16, replicas: 3, allow: "10.1.0.0/16", backup: "offsite", standby: "1h", password: "one" };
+    const best = {
+      volume: "old",
+      version: 16,
+      replicas: 3,
+      allow: "10.1.0.0/16",
+      backup: "offsite",
+      standby: "1h",
+      password: "one",
+    };
     const worst = { volume: "old", version: 15, replicas: 1, allow: "", backup: "", standby: "", password: "" };
     await fc.assert(property, {
       numRuns: Number(process.env["RUNS"] ?? 20),

@@ -37,6 +37,12 @@ async function apply(file: Document, stack: string, [what, value]: Change): Prom
   else if (!what.includes(" ")) file.setIn(path, file.createNode(value));
   const { exitCode, stderr } = await (what.includes(" ") ? run(what) : deploy(file, stack));
   expect(exitCode, `${what}: ${stderr}`).toBe(0);
+  for (const { id, nodeId, desiredState, status } of [...cluster.world.state.tasks()]) {
+    if (desiredState !== "complete" || status.state !== "running") continue;
+    const report = { taskId: id, state: "complete", timestamp: cluster.world.now, message: "", exitCode: 0 };
+    cluster.world.observe({ kind: "reports", nodeId, reports: [report] });
+    cluster.runTasks();
+  }
   return stderr.replaceAll(/^note: .*\n( .*\n)*/gm, "");
 }
 
@@ -97,14 +103,20 @@ const shopChanges: readonly Change[] = [
   ["service update -d --no-resolve-image --image shop:5 shop_worker"],
 ];
 
-test("fifty ordinary changes to the shop need no confirmation, and print no warning", { timeout: 240_000 }, async () => {
+test("fifty ordinary changes to the shop need no confirmation, and print no warning", {
+  timeout: 240_000,
+}, async () => {
   const target = { url: "/backups", key: "key", credentials: {} };
   cluster.world.mustRun({ kind: "addBackupTarget", id: "offsite", target });
   cluster.enableProxy();
+cluster.play("nodes w1");
   environment = { SHOP_HOST: "shop.test", DB_PASSWORD: "first" };
   const file = parseDocument(read("deploy/examples/shop/compose.yml").replaceAll("build: .", "image: shop:1"));
   const output = [await apply(file, "shop", ["name", "shop"])];
-  for (const change of shopChanges) output.push(await apply(file, "shop", change));
+  for (const change of shopChanges) {
+output.push(await apply(file, "shop", change));
+expect(cluster.world.state.stack("shop").revisions.at(-1).state, change[0]).toBe("succeeded");
+}
   expect([shopChanges.length, output.join("")]).toEqual([50, ""]);
 });
 
@@ -124,7 +136,7 @@ test.each(Object.entries(apps))("ordinary changes to %s add no warning", { timeo
     [`services.${key}.image`, "registry.example/app:9999"],
     [`services.${key}.stop_grace_period`, "45s"],
   ];
-  const output = [];
-  for (const change of changes) output.push(await apply(file, "app", change));
-  expect([first, ...output].join("")).toBe("");
+  for (const change of changes) expect(await apply(file, "app", change)).toBe(first);
+  // Two of the files have a key that services do not support.
+  expect(first).toMatch(/^(warning: .*(mac_address|domainname): ignored.*\n)?$/);
 });

@@ -1,8 +1,7 @@
+import type { Service } from "../../model/api/responses.ts";
+import { withVariablesLabel } from "../compose/load/variable-uses.ts";
 import type { Api } from "../api/api.ts";
 import { pinImage } from "../api/image.ts";
-import type { Service } from "../../model/api/responses.ts";
-import { variablesLabel } from "../../model/labels/stack.ts";
-import { formatVariables } from "../../model/labels/variables.ts";
 import { listLostSettings } from "../compose/convert/change-details.ts";
 import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
 import { findOrphans } from "../compose/convert/removals.ts";
@@ -56,13 +55,7 @@ function toFileService(
     configs: configs.map(({ source, reference }) => ({ ...reference, ConfigID: "", ConfigName: source })),
   });
   const before = existing.find(({ Spec }) => Spec.Name === converted.Name);
-  const uses = variables?.get(key);
-  // A file without variables, such as an export, keeps the record for the next deploy of the original file.
-  const record = uses === undefined ? before?.Spec.Labels[variablesLabel] : formatVariables(uses);
-  const spec = {
-    ...converted,
-    Labels: { ...converted.Labels, ...(record !== undefined && { [variablesLabel]: record }) },
-  };
+  const spec = { ...converted, Labels: withVariablesLabel(converted.Labels, variables?.get(key), before?.Spec.Labels) };
   if (before === undefined) return { key, before, spec };
   // An export names the running image with its digest. A new label for the same image would run a job again.
   const { Image } = spec.TaskTemplate.ContainerSpec;

@@ -1,6 +1,5 @@
 import type { SecretOrConfig, Service, Whoami } from "../../model/api/responses.ts";
 import type { IngressResponse } from "../../model/http/ingress.ts";
-import { rotatedLabel } from "../../model/stack/file-versions.ts";
 import { type Api, ApiError } from "../api/api.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { listLabelReferences, renameRouteReferences, toRouteKeys } from "../compose/convert/route-references.ts";
@@ -16,6 +15,8 @@ import { getNextVersionName, listVersions, type SecretConfigKind, storeFile, ver
  */
 
 const stackLabel = "com.docker.stack.namespace";
+/** Lets the leader refuse a deploy that undoes the rotation, even after the older version has been removed. */
+const rotatedLabel = "skein.rotated";
 const maxNameLength = 64;
 
 export interface RotationPlan {

@@ -1,6 +1,5 @@
-import { invalid } from "../../base/error.ts";
-import { getRequestedService } from "../../model/release/hold.ts";
 import type { Instant } from "../../base/clock.ts";
+import { invalid } from "../../base/error.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Problem } from "../../model/api/live.ts";
 import type { Explanation, Service as ServiceResponse } from "../../model/api/responses.ts";
@@ -9,6 +8,7 @@ import type { Command } from "../../model/cluster/command.ts";
 import type { TableName, View } from "../../model/cluster/view.ts";
 import type { ChannelAuthorizer } from "../../model/node/channel.ts";
 import type { Node } from "../../model/node/node.ts";
+import { getRequestedService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { ManagerBackend, NodeBackend } from "../api/backend.ts";

@@ -1,3 +1,4 @@
+import { everyLoss, joinLossNames, splitLossNames } from "../../base/loss-names.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { Labels } from "./meta.ts";
 
@@ -17,24 +18,13 @@ export interface Loss {
 /** Service or node label: the comma-separated names of the losses that a write accepts. */
 export const acceptLabel = "skein.accept";
 
-/** In the query parameter `accept`, this name accepts every loss. In the label, it accepts nothing. */
-export const everyLoss = "*";
-
 /** Names a loss. Data is named by its volume or path alone. */
 export function toLossName(kind: LossKind, subject: string): string {
   return `${kind === "data" ? "" : `${kind}:`}${subject}`.replaceAll(/[\s,]/g, "_");
 }
 
-export function splitLossNames(text: string | undefined): readonly string[] {
-  return (text ?? "").split(",").flatMap((name) => name.trim() || []);
-}
-
 export function listAcceptedNames(labels: Labels): readonly string[] {
   return splitLossNames(labels[acceptLabel]).filter((name) => name !== everyLoss);
-}
-
-export function joinLossNames(losses: readonly Loss[]): string {
-  return [...new Set(losses.map(({ Name }) => Name))].join(",");
 }
 
 /** The object on which a client without `--yes` sets the label. Requests that only Skein has take a query parameter. */

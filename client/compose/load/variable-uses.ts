@@ -1,4 +1,6 @@
-import type { VariableState } from "../../../model/labels/variables.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import { variablesLabel } from "../../../model/labels/stack.ts";
+import { formatVariables, type VariableState } from "../../../model/labels/variables.ts";
 import type { Diagnostics, SourceLocation } from "../source-location.ts";
 import { withBases } from "./profile.ts";
 
@@ -28,6 +30,16 @@ export function listVariableUses(
     return [key, uses] as const;
   });
   return new Map(entries.filter(([, uses]) => uses.size > 0));
+}
+
+/** A file without variables, such as an export, keeps the deployed record for the next deploy of the original file. */
+export function withVariablesLabel(
+  labels: Labels,
+  uses: ReadonlyMap<string, VariableState> | undefined,
+  deployed: Labels | undefined,
+): Labels {
+  const record = uses === undefined ? deployed?.[variablesLabel] : formatVariables(uses);
+  return record === undefined ? labels : { ...labels, [variablesLabel]: record };
 }
 
 /** One use without a default leaves a field blank, whatever the other uses do. */

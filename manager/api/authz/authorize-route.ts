@@ -1,7 +1,8 @@
 import { type ErrorCode, SkeinError } from "../../../base/error.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
-import { LossError, splitLossNames } from "../../../model/cluster/loss.ts";
+import { splitLossNames } from "../../../base/loss-names.ts";
+import { LossError } from "../../../model/cluster/loss.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";

@@ -43,7 +43,10 @@ export const serviceCommands = {
       removeUnneededReservations(draft, command.spec.Labels[stackLabel], context);
       recordComposeOrigin(draft, result.id, command.composeFile);
       const warnings = checkSharedNames(draft, { ...command, id: result.id }, context.now);
-      return { ...result, warnings: [...gateService(draft, result.id, command, context), ...result.warnings, ...warnings] };
+      return {
+        ...result,
+        warnings: [...gateService(draft, result.id, command, context), ...result.warnings, ...warnings],
+      };
     },
   },
   updateService: {

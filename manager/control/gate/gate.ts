@@ -1,5 +1,6 @@
 import type { CommandEnvelope } from "../../../model/cluster/command.ts";
-import { everyLoss, type LabelHolder, type Loss, LossError, listAcceptedNames } from "../../../model/cluster/loss.ts";
+import { everyLoss } from "../../../base/loss-names.ts";
+import { type LabelHolder, type Loss, LossError, listAcceptedNames } from "../../../model/cluster/loss.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 
 /* The one place that refuses a harmful write. A rollback never comes here: it keeps the things that `listLosses` names. */

@@ -167,7 +167,9 @@ test("sends the losses to a user who is restricted to the stack", async () => {
 
 test("rejects a live standby copy of a database, but not of other files", async () => {
   const live = "skein.standby=1h skein.standby.mode=live";
-  await expect(cluster.deploy({ db: `${pg("data")} ${live}` })).rejects.toThrow("may not start from a live standby copy");
+  await expect(cluster.deploy({ db: `${pg("data")} ${live}` })).rejects.toThrow(
+    "may not start from a live standby copy",
+  );
   const { Warnings, Notes } = await cluster.deploy({ web: `volume=files:/uploads ${live}` });
   expect([Warnings, Notes]).toEqual([Notes, [expect.stringContaining("needs a second active node")]]);
 });

@@ -10,7 +10,12 @@ import { compareService } from "./transition.ts";
  * Checks the write of one service, which must be the draft's only change. A compound command, such as a
  * stack deploy, is checked as a whole instead.
  */
-export function gateService(draft: Draft, id: string | undefined, command: CommandEnvelope, context: Context): readonly string[] {
+export function gateService(
+  draft: Draft,
+  id: string | undefined,
+  command: CommandEnvelope,
+  context: Context,
+): readonly string[] {
   const service = id === undefined ? undefined : draft.get("service", id);
   if (command.by === undefined || context.execute !== undefined || service === undefined) return [];
   const losses = complete(listLosses(compareService(draft.base, draft, service)));

@@ -41,7 +41,9 @@ export function listSpecWarnings(
 export function listSpecNotes(view: View, spec: ServiceSpec): readonly string[] {
   const policy = getStandbyPolicy(spec);
   if (policy === undefined) return [];
-  const usable = [...view.nodes()].filter((node) => node.spec.Availability === "active" && node.status.state !== "down");
+  const usable = [...view.nodes()].filter(
+    (node) => node.spec.Availability === "active" && node.status.state !== "down",
+  );
   const missingNode = usable.length < 2 ? describeMissingNode(view, spec) : undefined;
   return [missingNode, describeSlowHealthCheck(spec, policy)].filter((note) => note !== undefined);
 }
