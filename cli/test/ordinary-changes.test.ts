@@ -109,14 +109,14 @@ test("fifty ordinary changes to the shop need no confirmation, and print no warn
   const target = { url: "/backups", key: "key", credentials: {} };
   cluster.world.mustRun({ kind: "addBackupTarget", id: "offsite", target });
   cluster.enableProxy();
-cluster.play("nodes w1");
+  cluster.play("nodes w1");
   environment = { SHOP_HOST: "shop.test", DB_PASSWORD: "first" };
   const file = parseDocument(read("deploy/examples/shop/compose.yml").replaceAll("build: .", "image: shop:1"));
   const output = [await apply(file, "shop", ["name", "shop"])];
   for (const change of shopChanges) {
-output.push(await apply(file, "shop", change));
-expect(cluster.world.state.stack("shop").revisions.at(-1).state, change[0]).toBe("succeeded");
-}
+    output.push(await apply(file, "shop", change));
+    expect(cluster.world.state.stack("shop").revisions.at(-1).state, change[0]).toBe("succeeded");
+  }
   expect([shopChanges.length, output.join("")]).toEqual([50, ""]);
 });
 

@@ -1,5 +1,4 @@
 import type { Service } from "../../model/api/responses.ts";
-import { withVariablesLabel } from "../compose/load/variable-uses.ts";
 import type { Api } from "../api/api.ts";
 import { pinImage } from "../api/image.ts";
 import { listLostSettings } from "../compose/convert/change-details.ts";
@@ -7,6 +6,7 @@ import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
 import { findOrphans } from "../compose/convert/removals.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
 import { imageLabel } from "../compose/convert/stack-plan.ts";
+import { withVariablesLabel } from "../compose/load/variable-uses.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { listAdoptedVolumeWarnings } from "./adopted-volumes.ts";

@@ -1,5 +1,5 @@
-import { everyLoss, joinLossNames, splitLossNames } from "../../base/loss-names.ts";
 import { SkeinError } from "../../base/error.ts";
+import { everyLoss, joinLossNames, splitLossNames } from "../../base/loss-names.ts";
 import type { Labels } from "./meta.ts";
 
 export type LossKind = "data" | "image" | "secret" | "majority" | "access" | "backups" | "standby" | "variable";

@@ -1,7 +1,7 @@
 import { type ErrorCode, SkeinError } from "../../../base/error.ts";
+import { splitLossNames } from "../../../base/loss-names.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
-import { splitLossNames } from "../../../base/loss-names.ts";
 import { LossError } from "../../../model/cluster/loss.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { View } from "../../../model/cluster/view.ts";

@@ -1,5 +1,5 @@
-import type { CommandEnvelope } from "../../../model/cluster/command.ts";
 import { everyLoss } from "../../../base/loss-names.ts";
+import type { CommandEnvelope } from "../../../model/cluster/command.ts";
 import { type LabelHolder, type Loss, LossError, listAcceptedNames } from "../../../model/cluster/loss.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 
