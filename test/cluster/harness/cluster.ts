@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import type { Clock } from "../../../base/clock.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { wait } from "../../../base/io/wait.ts";
+import { version } from "../../../base/version.ts";
 import { configureGarbageCollector } from "../../../daemon/garbage-collector.ts";
 import { LogHistory } from "../../../daemon/log-history.ts";
 import { createProxyLoader, removeProxy } from "../../../daemon/proxy.ts";
@@ -155,7 +156,7 @@ export class TestCluster {
       defaults: { advertise: `127.0.0.1:${port}`, dataPath: "", listen: `127.0.0.1:${port}` },
       cleanUp: () => Promise.resolve(),
     });
-    const api = createApi({ node, engineSocket, version: "test", log, clock: realClock });
+    const api = createApi({ node, engineSocket, version, log, clock: realClock });
     parts.api = api;
     await node.resume();
     await api.listen(socket);
