@@ -21,6 +21,7 @@ import { EngineRouter } from "./engine/router.ts";
 import { decodeForwardedCall, encodeForwardedCall } from "./forwarding/forwarded-call.ts";
 import { hasIdempotencyKey, isIdempotent, isRead, withIdempotency } from "./forwarding/idempotency.ts";
 import { writeOnPresumedLeader } from "./forwarding/presumed-leader.ts";
+import { rejectRevokedCaller } from "./forwarding/revoked-caller.ts";
 import { prepareJson } from "./http/body.ts";
 import { pageNotFound, toErrorResponse } from "./http/error-response.ts";
 import { createMatcher, type RouteMatcher } from "./http/match-route.ts";
@@ -328,6 +329,7 @@ async function serveForwardedRequest({
   const combinedSignal = signal === undefined ? cancellation.signal : AbortSignal.any([signal, cancellation.signal]);
   const serveAsLeader = async (): Promise<ApiResponse> => {
     const call = decodeForwardedCall(request, combinedSignal);
+    rejectRevokedCaller(node.presumedLeader()?.manager.view(), call.caller);
     const match = await findRoute(call.method, call.path);
     if (match === undefined) return pageNotFound;
     const matchedCall = { ...call, params: match.params };

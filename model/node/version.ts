@@ -1,4 +1,5 @@
 import { isOlderMinor, oldestPeerVersion } from "../../base/supported-versions.ts";
+import { isHostPath } from "../volume/data-mount.ts";
 import { type NodeDescription, versionLabel } from "./node.ts";
 
 /*
@@ -63,6 +64,9 @@ function findNewField(value: unknown): string | undefined {
       (Array.isArray(child) && child.length === 0)
     )
       continue;
+    // The previous version would take a host path for the name of a volume.
+    if (/^names?$/.test(key) && [child].flat().some((name) => typeof name === "string" && isHostPath(name)))
+      return "a host path";
     const found = /^[a-z]/.test(key) && !previousFields.has(key) ? key : findNewField(child);
     if (found !== undefined) return found;
   }

@@ -73,7 +73,10 @@ export async function readKeptState(
     olderKeys: olderKeys.map((older) => Buffer.from(older, "base64")),
     stateMachine: store,
   });
-  return { view: store.state, lastEntry, keptAt: stats.mtimeMs };
+  // Only a migrated state can be compared with the current state.
+  const view = (await import("../../manager/store/draft.ts")).createDraft(store.state);
+  (await import("../../manager/store/migration/state.ts")).migrateState(view, Math.floor(stats.mtimeMs));
+  return { view, lastEntry, keptAt: stats.mtimeMs };
 }
 
 /** The kept state contains secrets that users may have removed since. Returns true if it has been deleted. */

@@ -9,8 +9,6 @@ import { listOperations } from "../../../model/operation/operation.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { isCommand } from "../../../model/task/role.ts";
-import { isAssigned, type Task } from "../../../model/task/task.ts";
 import { mayHoldLocalData, servesTasks } from "../../../model/volume/copy-state.ts";
 import { isScratchPath, listSpecMounts } from "../../../model/volume/data-mount.ts";
 
@@ -65,11 +63,9 @@ export function listRollbackLosses(kept: View, current: View): readonly string[]
 
 /** The kept state lacks the newer tasks, so the nodes remove their containers. */
 function describeReplacedTasks({ id, spec }: Service, kept: View, current: View): readonly string[] {
-  const replaced = [...current.tasksOfService(id)].filter(
-    (task) => task.status.state === "running" && kept.task(task.id) === undefined,
-  );
-  if (replaced.length === 0) return [];
-  const hasVolumes = replaced.some(({ anonymousVolumes = [] }) => anonymousVolumes.length > 0);
+  const newer = [...current.tasksOfService(id)].filter((task) => kept.task(task.id) === undefined);
+  const hasVolumes = newer.some(({ anonymousVolumes = [] }) => anonymousVolumes.length > 0);
+  if (!hasVolumes && !newer.some(({ status }) => status.state === "running")) return [];
   return [
     `service ${spec.Name}: newer tasks are replaced${hasVolumes ? ", and the data in their anonymous volumes is lost" : ""}`,
   ];
@@ -129,7 +125,7 @@ function listDataObstacles(service: Service, kept: View, current: View): readonl
 
   const getName = (id: NodeId): string => getHostname(kept.node(id) ?? current.node(id) ?? {});
   const describeMove = (from: NodeId, to: string): string =>
-    `${outdated} on ${getName(from)}: the data is on ${to}. Move it back first, with \`skein volume move\``;
+    `${outdated} on ${getName(from)}: the data is on ${to}. Move it back first, with \`skein service move ${name} --to ${getName(from)}\``;
   const replacedCopies = mounts.flatMap(({ name: source }) =>
     [...kept.volumesNamed(source)].filter(mayHoldLocalData).flatMap(({ id, nodeId }) => {
       const copy = current.volume(id);
@@ -141,8 +137,8 @@ function listDataObstacles(service: Service, kept: View, current: View): readonl
         : describeMove(nodeId, successor?.hostname ?? "another node");
     }),
   );
-  const laterNodes = getReplicaNodes(later === undefined ? [] : current.tasksOfService(later.id));
-  const movedReplicas = [...getReplicaNodes(kept.tasksOfService(service.id))].flatMap(([slot, from]) => {
+  const laterNodes = getReplicaNodes(current, later);
+  const movedReplicas = [...getReplicaNodes(kept, service)].flatMap(([slot, from]) => {
     const to = laterNodes.get(slot) ?? from;
     const isLocal = mounts.some(({ name: source }) => current.volume(volumeId(to, source))?.content !== "remote");
     return to !== from && isLocal ? describeMove(from, getName(to)) : [];
@@ -150,14 +146,9 @@ function listDataObstacles(service: Service, kept: View, current: View): readonl
   return [...remounted, ...replacedCopies, ...movedReplicas];
 }
 
-/** Returns the node of the newest task of each slot. */
-function getReplicaNodes(tasks: Iterable<Task>): ReadonlyMap<number, NodeId> {
-  return new Map(
-    [...tasks]
-      .filter((task) => task.slot > 0 && isAssigned(task) && !isCommand(task))
-      .sort((left, right) => left.meta.createdAt - right.meta.createdAt)
-      .flatMap(({ slot, nodeId }) => (nodeId === undefined ? [] : [[slot, nodeId] as const])),
-  );
+function getReplicaNodes(view: View, service: Service | undefined): ReadonlyMap<number, NodeId> {
+  const replicas = service === undefined ? [] : [...view.replicasOf(service.id)];
+  return new Map(replicas.map(({ slot, nodeId }) => [slot, nodeId]));
 }
 
 function listServices(view: View): readonly Service[] {

@@ -91,6 +91,7 @@ test("sends an older node no query and no operation with a new field", async () 
   await expect(runOperation(port, node.id, { channel: "standby", operation: message }, signal)).rejects.toThrow(
     "newPath",
   );
+  await expect(client.sendQuery("volume-usage", { names: ["/srv"] }, signal)).rejects.toThrow("a host path");
   expect(sent).toEqual([]);
 });
 

@@ -6,16 +6,18 @@ import { omit } from "../../../base/collections.ts";
 import { asId } from "../../../base/id.ts";
 import { listRollbackLosses, listRollbackObstacles } from "../../../manager/features/upgrades/rollback.ts";
 import { createDraft, type Draft } from "../../../manager/store/draft.ts";
-import type { State } from "../../../manager/store/state.ts";
+import { migrateState } from "../../../manager/store/migration/state.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { keepStateOfPreviousVersion, readKeptState, removeExpiredKeptState } from "../../../node/state/kept-state.ts";
 import { extractFixture, loadFixture, readJson } from "../../releases/fixture.ts";
 
 const directory = mkdtempSync(`${tmpdir()}/skein-kept-`);
-let kept: State;
+let kept: Draft;
 
 beforeAll(async () => {
-  kept = (await loadFixture("72a693a")).state;
+  const { state, manifest } = await loadFixture("72a693a");
+  kept = createDraft(state);
+  migrateState(kept, manifest.writtenAt);
 });
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -28,7 +30,7 @@ test("keeps the state of the previous version once, and deletes it after 14 days
   for (const name of readdirSync(`${stateDir}/raft`)) if (name.endsWith(".seg")) rmSync(`${stateDir}/raft/${name}`);
   await keepStateOfPreviousVersion(stateDir);
   const { view, keptAt } = assertPresent(await readKeptState(stateDir, raft), "the kept state");
-  expect([...view.services()]).toEqual([...kept.services()]);
+  expect(listRollbackLosses(view, kept)).toEqual([]);
   const dayMs = 24 * 3_600_000;
   expect(await removeExpiredKeptState(stateDir, keptAt + 13 * dayMs)).toBe(false);
   expect(await removeExpiredKeptState(stateDir, keptAt + 14 * dayMs + 1)).toBe(true);
@@ -48,10 +50,11 @@ describe("the plan of a rollback", () => {
       [...kept.nodes()].find(({ id }) => id !== task.nodeId),
       "another node",
     );
+    for (const replica of kept.replicasOf(task.serviceId)) draft.put("replica", { ...replica, nodeId: other.id });
     draft.put("task", {
       ...task,
       id: asId("newer"),
-      status: { ...task.status, ...(name === "anonymous" && { anonymousVolumes: ["0".repeat(64)] }) },
+      ...(name === "anonymous" && { anonymousVolumes: [{ kind: "anonymous", name: "0".repeat(64), target: "/data" }] }),
       nodeId: other.id,
       meta: { ...task.meta, createdAt: task.meta.createdAt + 1e6 },
     });

@@ -1,5 +1,6 @@
 import { precondition } from "../../../../base/error.ts";
 import type { RollbackPlan } from "../../../../model/api/rollback-plan.ts";
+import { stateFormat } from "../../../../model/cluster/cluster.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { hasOlderVersion } from "../../../../model/node/version.ts";
 import { type ApiResponse, json } from "../../../api/call.ts";
@@ -18,7 +19,7 @@ export async function getRollbackPlan({ node }: LocalContext): Promise<ApiRespon
     Term: kept.lastEntry.term,
     Index: kept.lastEntry.index,
     CurrentIndex: node.state().lastLogEntry?.index ?? 0,
-    IsMigrated: current.cluster()?.format !== kept.view.cluster()?.format,
+    IsMigrated: current.cluster()?.format === stateFormat,
     Voters: [...kept.view.nodes()].filter(({ manager }) => manager !== undefined && manager.isNonVoter !== true).length,
     UpgradedManagers: [...current.nodes()]
       .filter(({ manager, description }) => manager !== undefined && !hasOlderVersion(description))
