@@ -5,8 +5,9 @@ import { version } from "./version.ts";
 export const oldestPeerVersion = "0.4";
 const newestPeerVersion = "0.6";
 
-/** Compares only the major and minor numbers, because patch releases change no formats. */
+/** Compares only the major and minor numbers, because patch releases change no formats. False if either is no version. */
 export function isOlderMinor(left: string, right: string = version): boolean {
+  if (![left, right].every((text) => /^\d+\.\d+/.test(text))) return false;
   const toMinor = (text: string): string => text.split(".").slice(0, 2).join(".");
   return compareVersions(toMinor(left), toMinor(right)) < 0;
 }
