@@ -1,8 +1,8 @@
 import { type Instant, nanosPerMs } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
-import { getNodeVolumeSources } from "../model/labels/volume-affinity.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import { restartBlockers } from "../model/task/local-restart.ts";
+import { listTaskSources } from "../model/volume/data-mount.ts";
 
 /** A report as the worker stores it. The leader ignores the additional fields. */
 export interface LocalReport extends TaskReport {
@@ -48,8 +48,8 @@ export function addRestart({ spec }: TaskItem, report: LocalReport | undefined, 
  */
 export function mustWaitForRestarted(task: TaskItem, restarted: TaskItem): boolean {
   if (restarted.desiredState === "running") return false;
-  const volumes = getNodeVolumeSources(restarted.spec);
-  return isSameReplica(task, restarted) || getNodeVolumeSources(task.spec).some((name) => volumes.includes(name));
+  const volumes = listTaskSources(restarted);
+  return isSameReplica(task, restarted) || listTaskSources(task).some((name) => volumes.includes(name));
 }
 
 export function isSameReplica(left: TaskItem, right: TaskItem): boolean {

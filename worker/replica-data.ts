@@ -1,10 +1,17 @@
 import { isAnonymousVolumeName } from "../model/cluster/volume.ts";
 import { stackLabel } from "../model/labels/affinity.ts";
+import { isDataMount } from "../model/service/mount-kind.ts";
 import { volumeIgnoreLabel } from "../model/service/outside-data.ts";
 import type { Mount, TaskSpec } from "../model/service/spec.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import { getAnonymousVolumeName } from "../model/volume/anonymous-name.ts";
-import { isKeptTarget, listSpecMounts, maxAnonymousVolumes, normalizePath } from "../model/volume/data-mount.ts";
+import {
+  isKeptTarget,
+  isScratchPath,
+  listSpecMounts,
+  maxAnonymousVolumes,
+  normalizePath,
+} from "../model/volume/data-mount.ts";
 import type { TaskContext } from "./step.ts";
 
 /* Turns a replica's anonymous volumes into named volumes, and finds the data that the node must report. */
@@ -47,6 +54,15 @@ export function withAnonymousVolumes(spec: TaskSpec, task: TaskItem, imageTarget
 export function listHostPaths(spec: TaskSpec, task: TaskItem): readonly string[] {
   if (task.data === undefined) return [];
   return listSpecMounts(spec, getDataLabels(task)).flatMap(({ kind, name }) => (kind === "host-path" ? name : []));
+}
+
+/** Returns the container paths of the data that the task does not share with containers that Skein does not manage. */
+export function listExclusiveTargets({ spec, data }: TaskItem): readonly string[] {
+  if (data?.isExclusive !== true) return [];
+  const targets = (spec.ContainerSpec.Mounts ?? []).filter(isDataMount).map(({ Target }) => normalizePath(Target));
+  return [...targets, ...(data.anonymousVolumes ?? []).map(({ target }) => target)].filter(
+    (target) => !isScratchPath(target),
+  );
 }
 
 function listAnonymousVolumes({ item, container }: TaskContext): NonNullable<TaskReport["keptVolumes"]> {

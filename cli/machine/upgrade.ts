@@ -20,6 +20,7 @@ import {
 import { createNodeApi, type NodeApi, withFailover } from "./node-api.ts";
 import type { PackageCatalog } from "./package.ts";
 import { type PackageSource, resolvePackages } from "./package-source.ts";
+import { describePinnedServices } from "./pinned-services.ts";
 import { findRestartQuorumProblem } from "./quorum.ts";
 import { scripts } from "./scripts.ts";
 import { getCliMessage, printTable, runForAllItems, runWithErrorHint, waitUntil } from "./session.ts";
@@ -134,6 +135,7 @@ async function rollOut(
       () => installOnAllMembers(rollout, current),
     );
   });
+  if (target !== "previous") for (const line of await describePinnedServices(cluster)) session.log(line);
   session.log(target === "previous" ? "The rollback is complete." : "The upgrade is complete.");
 }
 

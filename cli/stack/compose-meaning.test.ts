@@ -179,7 +179,8 @@ test("refuses a deploy in which a service loses the mount that has its data", as
 });
 
 test.each([
-  [{ replicas: 2 }, {}, true],
+  [{ replicas: 2 }, {}, false],
+  [{ replicas: 2, placement: { max_replicas_per_node: 1 } }, {}, true],
   [{}, { driver_opts: { type: "tmpfs", device: "tmpfs" } }, true],
   [{}, {}, false],
   [{ replicas: 2 }, { driver_opts: { type: "nfs" } }, false],

@@ -12,7 +12,7 @@ export const list = command({
   usage: "volume ls [OPTIONS]",
   summary: "List volumes on all nodes",
   about:
-    "List each copy of every named volume with its node, its size, the services that mount it, and its age. The age of an old or abandoned copy is the time since it was last current. Anonymous volumes are not listed.",
+    "List each copy of every named volume with its node, its size, the services that mount it, and its age. The age of an old or abandoned copy is the time since it was last current. The host paths and anonymous volumes of replicas are listed too.",
   examples: [
     ["skein volume ls", "List all volumes"],
     ["skein volume ls --node w1", "List the volumes on w1"],

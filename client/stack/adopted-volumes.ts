@@ -1,12 +1,9 @@
 import type { VolumeDetails } from "../../model/api/volume-responses.ts";
-import { type Api, getIfAllowed, ignoreNotFound } from "../api/api.ts";
+import { type Api, getIfAllowed } from "../api/api.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import { escapeLine } from "../text/escape.ts";
 import type { Deployment } from "./request.ts";
-
-/** The name of a task's container ends with the task's ID. */
-const taskContainerPattern = /\.[a-z0-9]{25}$/;
 
 /** Checks the volumes that the stack mounts for the first time, as in a migration from Docker Compose. */
 export async function listAdoptedVolumeWarnings(
@@ -20,22 +17,12 @@ export async function listAdoptedVolumeWarnings(
     .filter(({ Type, Source }) => Type === "volume" && Source && !Source.includes("{{") && !known.has(Source));
   const all = added.length === 0 ? undefined : await getIfAllowed<VolumeDetails["Copies"]>(api, "/skein/v1/volumes");
   if (all === undefined) return [];
-  const checks = [...Map.groupBy(added, ({ Source = "" }) => Source)].map(async ([name, mounts]) => {
-    if (all.some(({ Name }) => Name === name))
-      return mounts.every(({ ReadOnly }) => ReadOnly) ? [] : describeStandaloneUsers(api, name);
+  const checks = [...Map.groupBy(added, ({ Source = "" }) => Source)].flatMap(([name, mounts]) => {
+    if (all.some(({ Name }) => Name === name)) return [];
     const isExternal = mounts.every(({ VolumeOptions }) => VolumeOptions?.Labels?.[namespaceLabel] === undefined);
     return isExternal
       ? [`no node reports the external volume ${name}, so it starts empty: check the name with "skein volume ls"`]
       : [];
   });
-  return (await Promise.all(checks)).flat().map((warning) => escapeLine(`warning: ${warning}`));
-}
-
-async function describeStandaloneUsers(api: Api, name: string): Promise<readonly string[]> {
-  const details = await ignoreNotFound(api.get<VolumeDetails>(`/skein/v1/volumes/${encodeURIComponent(name)}`));
-  return (details?.Copies ?? []).flatMap(({ Hostname, Containers = [] }) => {
-    const names = Containers.filter((container) => !taskContainerPattern.test(container)).join(", ");
-    if (names === "") return [];
-    return `container ${names} on ${Hostname} also mounts volume ${name}, and two database servers would destroy its data: remove the container first, for example with "docker compose down" (without -v)`;
-  });
+  return checks.map((warning) => escapeLine(`warning: ${warning}`));
 }

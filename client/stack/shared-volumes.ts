@@ -50,8 +50,8 @@ export async function listSharedVolumeWarnings(api: Api, deployment: Deployment)
 }
 
 /**
- * Warns if services begin to share a volume, but their tasks can spread over several nodes. Volume affinity keeps only
- * single replicas together, and ignores a volume in memory.
+ * Warns if services begin to share a volume, but their tasks can spread over several nodes. Volume affinity does not
+ * keep tasks together that have a rule to spread, and ignores a volume in memory.
  */
 export async function listSplitVolumeWarnings(api: Api, { services }: Deployment): Promise<readonly string[]> {
   const uses = services.flatMap(({ spec, before }) =>
@@ -83,7 +83,9 @@ function mayGetOwnCopy({ Mode, TaskTemplate }: ServiceSpec, { VolumeOptions }: M
   if (isPinned === true || VolumeOptions?.Labels?.[namespaceLabel] === undefined) return false;
   const { Name = "local", Options } = VolumeOptions.DriverConfig ?? {};
   if (Name !== "local" || Options?.["type"] !== undefined) return Options?.["type"] === "tmpfs";
-  return Mode.Global !== undefined || (Mode.Replicated?.Replicas ?? 1) > 1;
+  const { MaxReplicas = 0, Preferences = [] } = TaskTemplate.Placement ?? {};
+  const spreads = MaxReplicas > 0 || Preferences.length > 0;
+  return Mode.Global !== undefined || (spreads && (Mode.Replicated?.Replicas ?? 1) > 1);
 }
 
 function listMounts(spec: ServiceSpec | undefined): readonly Mount[] {

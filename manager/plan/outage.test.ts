@@ -11,7 +11,8 @@ test.each([
   "replicas=5 cpus=2",
   "replicas=3 skein.on-lost=fence",
   "replicas=3 restart=none",
-  "replicas=3 volume=data:/data",
+  "replicas=3 max=1 volume=data:/data",
+  "replicas=3 volume=/srv:/data",
   "replicas=3 port=80:80:host",
   "constraint=node.hostname==w1",
 ])("predicts how many tasks a node drain moves: %s", (args) => {

@@ -77,7 +77,12 @@ test("does not offer the copy of a failed move to another replica whose node is 
   const scenario = new ScenarioRunner();
   const { world } = scenario;
   const join = (name: string): readonly string[] => [`nodes ${name}`, `store ${name}`, `holds ${name}`];
-  for (const line of ["availability m1 pause", ...join("w1"), ...join("w2"), "create db replicas=2 volume=data:/data"])
+  for (const line of [
+    "availability m1 pause",
+    ...join("w1"),
+    ...join("w2"),
+    "create db replicas=2 max=1 volume=data:/data",
+  ])
     scenario.run(line);
   for (const line of ["work", "holds w1 data", "holds w2 data", ...join("w3"), "move db w3 1", "move db stop", "work"])
     scenario.run(line);

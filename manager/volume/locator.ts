@@ -2,12 +2,14 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getVolumeStoreId, isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
-import { getServingService, listActiveSpecs } from "../../model/release/hold.ts";
-import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
+import { getServingService, isReplica, listActiveSpecs } from "../../model/release/hold.ts";
+import { isMember } from "../../model/service/members.ts";
+import { type ConfiguredService, getMode, isJob, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
-import { isLive, type Task } from "../../model/task/task.ts";
+import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import {
   attractsTasks,
   getCopyState,
@@ -17,7 +19,7 @@ import {
   isOutdatedCopy,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
-import { type DataMount, listSpecMounts, listTaskMounts } from "../../model/volume/data-mount.ts";
+import { type DataMount, isScratchPath, listSpecMounts, listTaskMounts } from "../../model/volume/data-mount.ts";
 import { isDatabaseDirectory } from "../../model/volume/database.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
@@ -113,7 +115,7 @@ export class VolumeLocator {
     const exclusiveVolumes = volumes.filter(({ isExclusive, withData }) => isExclusive && withData.length > 0);
     if (exclusiveVolumes.length > 0) return this.#locateExclusiveVolumes(exclusiveVolumes, slot);
     if (this.#slotCount <= 1) return this.#locateNewVolumes(volumes, slot, lastNodeId);
-    return this.#claimCopy(volumes, slot);
+    return this.#claimCopy(volumes, slot, lastNodeId);
   }
 
   /** Returns the copies that the slot ignores because they belong to another service in the stack. */
@@ -262,12 +264,16 @@ export class VolumeLocator {
   }
 
   /**
-   * Handles replicas that all mount the same volume name, each on its own node. Every existing copy is assigned to a
-   * slot before any slot starts with an empty volume.
+   * Handles replicas that all mount the same name. Every existing copy is assigned to a slot first. The remaining slots
+   * join the only copy, so that the files do not split, unless each replica is meant to have its own copy.
    */
-  #claimCopy(volumes: readonly MountedVolume[], slot: number): VolumeLocation {
+  #claimCopy(volumes: readonly MountedVolume[], slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
     const copies = volumes.flatMap(({ withData }) => withData);
-    if (copies.length === 0) return anyNodeLocation;
+    const shared = volumes.filter((volume) => this.#isSharedByReplicas(volume));
+    if (copies.length === 0)
+      return shared.some(({ mount }) => mount.kind === "volume")
+        ? this.#joinFirstReplica(shared, slot, lastNodeId)
+        : anyNodeLocation;
     this.#unclaimedCopies ??= this.#findUnclaimedCopies(copies, slot);
     const claimedCopy = this.#unclaimedCopies.shift();
     if (claimedCopy !== undefined)
@@ -275,11 +281,55 @@ export class VolumeLocator {
         copies.filter(({ nodeId }) => nodeId === claimedCopy.nodeId),
         slot,
       );
+    const sharedCopies = shared.flatMap(({ mount, withData }) =>
+      // Until its node has found files, a host path may be on a network file system.
+      withData.filter(
+        ({ content, isFile }) =>
+          content !== "remote" && (mount.kind === "volume" || (content === "data" && isFile !== true)),
+      ),
+    );
+    const [home, ...others] = new Set(sharedCopies.map(({ nodeId }) => nodeId));
+    if (home !== undefined && others.length === 0 && this.#satisfiesNodeConstraints(home))
+      return this.#locateCopies(sharedCopies, slot);
     const [first] = copies;
     if (first === undefined || copies.some(({ nodeId }) => this.#satisfiesNodeConstraints(nodeId)))
       return anyNodeLocation;
     const reason = `volume ${first.name} has data only on nodes that the constraints exclude (${this.#formatHosts(copies)})`;
     return { kind: "wait", reason: `${reason}; change the constraints to include these nodes` };
+  }
+
+  /** False if the spec asks for replicas on different nodes, or if sharing the files would be useless or harmful. */
+  #isSharedByReplicas({ isExclusive, mount }: MountedVolume): boolean {
+    const { spec } = this.#service;
+    const { MaxReplicas = 0, Preferences = [] } = this.#spec.Placement ?? {};
+    const hasHostPort = spec.EndpointSpec?.Ports?.some(({ PublishMode }) => PublishMode === "host") === true;
+    const hasOwnRules =
+      MaxReplicas > 0 || Preferences.length > 0 || hasHostPort || getServiceSettings(spec).affinity !== undefined;
+    if (isExclusive || hasOwnRules || isJob(spec) || isMember(this.#spec) || mount.name.includes("{{")) return false;
+    return !isScratchPath(mount.target) && !isDatabaseDirectory(spec, { Target: mount.target });
+  }
+
+  /** The replica with the lowest slot selects the node for a new shared volume. */
+  #joinFirstReplica(volumes: readonly MountedVolume[], slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
+    const siblings = [...this.#view.tasksOfService(this.#service.id)].filter(
+      (task) =>
+        isReplica(task) &&
+        isLive(task) &&
+        task.away === undefined &&
+        task.slot !== slot &&
+        listTaskMounts(task).some(({ name }) => volumes.some(({ source }) => source === name)),
+    );
+    const nodeId = siblings.find(
+      (task) => isAssigned(task) && task.nodeId !== undefined && this.#satisfiesNodeConstraints(task.nodeId),
+    )?.nodeId;
+    if (nodeId !== undefined) return { kind: "node", nodeId };
+    if (!siblings.some((task) => task.slot < slot && !isAssigned(task)))
+      return this.#locateNewVolumes(volumes, slot, lastNodeId);
+    return {
+      kind: "wait",
+      reason: `waiting for the first replica to select the node for volume ${volumes[0]?.source}`,
+      isBrief: true,
+    };
   }
 
   #findUnclaimedCopies(copies: readonly Volume[], slot: number): Volume[] {

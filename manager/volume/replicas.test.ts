@@ -1,7 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { isLive } from "../../model/task/task.ts";
 import { getAnonymousVolumeName } from "../../model/volume/anonymous-name.ts";
+import { getLocalRestart } from "../features/restarts/rule.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
+import { serviceSpec } from "../plan/scenario/spec.ts";
 
 /** A cluster of the workers w1 and w2, whose first task runs on w1. */
 function start(options: string) {
@@ -30,7 +32,7 @@ function start(options: string) {
     return name;
   };
   expect([...state.tasks()][0].nodeId).toBe("w1");
-  return { run, state, newest, keep, replica: () => state.replica(id, 1) };
+  return { world: scenario.world, run, state, newest, keep, replica: () => state.replica(id, 1) };
 }
 
 const kinds = {
@@ -152,7 +154,7 @@ describe("anonymous volumes", () => {
   test.each([
     ["scale db 0; work", 0],
     ["stop db; work", 0],
-    ["update db volume=new:/data; work", 1],
+    ["update db skein.volume-ignore=/data; work", 1],
     ["rm db; work", 1],
   ])("after '%s', %i are released", (lines, count) => {
     const { run, replica } = kinds.anonymous();
@@ -187,4 +189,59 @@ describe("a second server on a database's files", () => {
       expect(start(options).run("scale db 2")).toContain("db.2a");
     },
   );
+});
+
+describe("replicas that mount the same files", () => {
+  const listNodes = ({ state }) => [...state.tasks()].filter(isLive).map(({ nodeId }) => nodeId);
+
+  test("start on one node", () => {
+    const cluster = start("replicas=3 volume=uploads:/uploads");
+    cluster.run("work");
+    expect(listNodes(cluster)).toEqual(["w1", "w1", "w1"]);
+  });
+
+  test.each(["volume", "host-path"])("join the only copy of the kind %s", (kind) => {
+    const cluster = kinds[kind]();
+    cluster.run("scale db 2");
+    expect(listNodes(cluster)).toEqual(["w1", "w1"]);
+  });
+
+  test.each(["volume=uploads:/uploads max=1", "volume=c:/var/cache/app", "volume=/mnt/nas:/data"])(
+    "spread with %s",
+    (options) => {
+      expect(listNodes(start(`replicas=2 ${options}`))).toEqual(["w1", "w2"]);
+    },
+  );
+});
+
+test("refuses a mount that would hide an anonymous volume, unless it mounts that volume", () => {
+  const { world, state, replica } = kinds.anonymous();
+  const { id, meta, spec } = state.serviceByName("db");
+  const mount = (name: string) => {
+    const next = serviceSpec("db", [`volume=${name}:/data`], spec);
+    return world.turn([
+      {
+        kind: "updateService",
+        id,
+        version: meta.version,
+        spec: next,
+        registryAuthFrom: "spec",
+        rollback: false,
+        accept: [],
+      },
+    ]).results[0];
+  };
+  expect(mount("new").losses).toMatchObject([
+    { Kind: "data", Message: expect.stringContaining(replica().mounts[0].name) },
+  ]);
+  expect(mount(replica().mounts[0].name)).not.toBeInstanceOf(Error);
+});
+
+test.each([
+  ["data", undefined],
+  ["remote", "externalData"],
+])("a host path with the content %s blocks a local restart: %s", (content, blocker) => {
+  const { run, state, newest } = start("volume=/srv/db:/data");
+  run(`holds w1 /srv/db:${content}`);
+  expect(getLocalRestart(state, state.serviceByName("db"), newest()).blockedBy).toBe(blocker);
 });

@@ -1,9 +1,11 @@
+import { omit } from "../../base/collections.ts";
 import { precondition } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { getUpdateOrder, startsReplacementFirst } from "../../model/labels/update-order.ts";
+import { volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
 import { isDataShareable, volumeSharingLabel } from "../../model/labels/volume-sharing.ts";
 import { canaryLabels } from "../../model/release/canary.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
@@ -51,7 +53,11 @@ export function rejectSecondWriter(view: View, spec: ServiceSpec, service: Servi
   rejectSecondServer(spec, before);
   if (isSame(spec.TaskTemplate, before?.TaskTemplate)) return;
   const isExclusive = needsSingleWriter(view, spec, service);
-  if (canaryLabels.size in spec.Labels && (isExclusive || (service !== undefined && pinsReplicas(view, service))))
+  const next = service && { ...omit(service, ["updateStatus"]), spec };
+  // Without volume affinity, the user has declared that a task may run without the data.
+  const needsData =
+    spec.Labels[volumeAffinityLabel] !== "off" && (isExclusive || (next !== undefined && pinsReplicas(view, next)));
+  if (canaryLabels.size in spec.Labels && needsData)
     throw precondition(
       `label ${canaryLabels.size}: a canary task of service ${spec.Name} would run alongside the old task, without its data or as a second writer; remove the label`,
     );

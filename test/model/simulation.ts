@@ -168,6 +168,7 @@ export class ClusterSimulation {
     wait: (ms) => this.#wait(Number(ms)),
     remove: (name) => this.#remove(asId(name)),
     delete: (name) => this.#storage?.deleteVolumes(asId(name)),
+    foreign: (action) => this.#storage?.setForeignWriter(action === "start"),
     copy: (action, _, option) => this.#storage?.copies.run(action, option),
     "save-state": () => {
       this.#backup = { rows: getRows(this.#world), onRestore: this.#storage?.saveState() };

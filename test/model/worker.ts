@@ -24,6 +24,8 @@ export class Worker {
   accepts: (item: TaskItem) => boolean = () => true;
   /** Decides whether a container may start now. Otherwise its task waits. */
   mayStart: (item: TaskItem) => boolean = () => true;
+  /** Returns the anonymous volumes of the task's container. */
+  getKeptVolumes: (item: TaskItem) => TaskReport["keptVolumes"] = () => undefined;
   /** Whether the node is a member of the swarm, but cannot reach the leader. */
   isCutOff: () => boolean = () => false;
   /** Called before the container of an interrupted task starts again. */
@@ -259,7 +261,9 @@ export class Worker {
     // The state goes backwards, so the reports must stay in order, as they do in a real session.
     if (interruption !== undefined) this.#outbox = this.#outbox.filter(({ taskId }) => taskId !== id);
     if (interruption === "resumed" && state !== "starting") this.#interruptions.delete(id);
+    const keptVolumes = item && (state === "running" || exit) ? this.getKeptVolumes(item) : undefined;
     this.#outbox.push({
+      ...(keptVolumes && { keptVolumes }),
       taskId: id,
       state,
       timestamp: 0,

@@ -1,10 +1,10 @@
 import type { NodeId, ServiceId } from "../../../base/id.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { labelNames } from "../../../model/labels/service.ts";
-import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { isHostPath, listSpecMounts } from "../../../model/volume/data-mount.ts";
 import type { RowChange } from "../../assign/feature-assignments.ts";
 import { slotKey } from "../../store/index.ts";
 import type { IndexedView } from "../../store/reads.ts";
@@ -54,10 +54,13 @@ function listChangedServices({ table, row, before }: RowChange): readonly Servic
 function getCopiedVolumesKey(service: Service | undefined): string {
   const blocker = service && findCopyBlocker(service);
   if (service === undefined || blocker === undefined) return "";
-  const sources = listActiveSpecs(service).flatMap(({ TaskTemplate }) => getNodeVolumeSources(TaskTemplate));
+  const sources = listActiveSpecs(service).flatMap(({ TaskTemplate }) =>
+    listSpecMounts(TaskTemplate).map(({ name }) => name),
+  );
   return [blocker, service.removedAt, ...sources].join();
 }
 
 function getCopyKey(copy: Volume | undefined): string {
-  return `${copy !== undefined && mayReturnToUse(copy)} ${copy?.content === "remote"}`;
+  const isLocalPath = copy?.content === "data" && isHostPath(copy.name);
+  return `${copy !== undefined && mayReturnToUse(copy)} ${copy?.content === "remote"} ${isLocalPath}`;
 }

@@ -62,7 +62,14 @@ test.each(["job=1:1", "skein.release.command=migrate"])("never restarts a task o
   expect(getTerms(`create db ${option}`)).toEqual([undefined]);
 });
 
-const lost = ["nodes w1", "availability m1 pause", "create db volume=/srv:/srv", "work", "kill w1", "wait 60000"];
+const lost = [
+  "nodes w1",
+  "availability m1 pause",
+  "create db volume=nas:/srv:nfs-driver",
+  "work",
+  "kill w1",
+  "wait 60000",
+];
 
 test("marks a lost task as replaced once its replacement has a node", () => {
   const listReplaced = (...lines: readonly string[]) => getTerms(...lines).map((terms) => terms?.isReplaced);

@@ -2,10 +2,11 @@ import { getMaximum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
-import { getNodeVolumeSources, volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
+import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import { isReplica } from "../../../model/release/hold.ts";
 import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { Mount } from "../../../model/service/spec.ts";
 import type { LocalRestart, RestartBlocker } from "../../../model/task/local-restart.ts";
 import {
   compareByAge,
@@ -17,6 +18,7 @@ import {
   type Task,
 } from "../../../model/task/task.ts";
 import { isDeletedCopy, servesTasks } from "../../../model/volume/copy-state.ts";
+import { isHostPath, listTaskSources, normalizePath } from "../../../model/volume/data-mount.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { getConstraints } from "../../../scheduler/constraint.ts";
 import { getFeatureTraits } from "../../store/feature-tables.ts";
@@ -65,13 +67,15 @@ function takesOver(other: Task, task: Task): boolean {
 function findBlocker(view: IndexedView, service: Service, task: Task, nodeId: NodeId): RestartBlocker | undefined {
   if (getServiceSettings(service.spec).onLost.kind === "fence") return "fenced";
   const { Mounts = [] } = task.spec.ContainerSpec;
-  if (Mounts.length === 0) return undefined;
+  if (Mounts.length === 0 && task.anonymousVolumes === undefined) return undefined;
   const node = getTemplateNode(nodeId, view.node(nodeId));
   const localSources = new Set<string>();
-  for (const source of getNodeVolumeSources(task.spec)) {
+  for (const source of listTaskSources(task)) {
     const name = expandVolumeName(source, task, node) ?? source;
     const copies = [...view.volumesNamed(name)];
-    if (copies.some((copy) => copy.nodeId === nodeId && copy.content === "remote")) continue;
+    const content = copies.find((copy) => copy.nodeId === nodeId)?.content;
+    // Until its node has reported files, a host path may be on a network file system.
+    if (content === "remote" || (isHostPath(name) && content !== "data")) continue;
     localSources.add(source);
     // Services that share a volume follow it when one of them is moved or recovered.
     const sharers = source.includes(".Service.") ? [] : view.find("service", "volume", source);
@@ -81,7 +85,9 @@ function findBlocker(view: IndexedView, service: Service, task: Task, nodeId: No
     const hasOldCopy = copies.some((copy) => mayReturnToUse(copy) && view.node(copy.nodeId) !== undefined);
     if (hasOldCopy && !hasDisposableData(service)) return "oldCopy";
   }
-  const writesElsewhere = Mounts.some((mount) => isDataMount(mount) && !localSources.has(mount.Source ?? ""));
+  const isLocal = ({ Source = "" }: Mount): boolean =>
+    localSources.has(isHostPath(Source) ? normalizePath(Source) : Source);
+  const writesElsewhere = Mounts.some((mount) => isDataMount(mount) && !isLocal(mount));
   return writesElsewhere && !hasDisposableData(service) && canBeReplaced(service, task) ? "externalData" : undefined;
 }
 

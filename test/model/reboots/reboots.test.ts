@@ -6,7 +6,13 @@ import { findViolation, runSeed } from "../run.ts";
 
 /* Simulates clusters of one and two nodes, with bind mounts, reboots and engine restarts. */
 
-const mounts = ["", "volume=/srv:/srv", "volume=/srv:/srv", "volume=/var/run/docker.sock:/var/run/docker.sock"];
+const mounts = [
+  "",
+  "volume=/srv:/srv",
+  "volume=nas:/srv:nfs-driver",
+  "volume=nas:/srv:nfs-driver",
+  "volume=/var/run/docker.sock:/var/run/docker.sock",
+];
 
 function generate(random: Random): readonly string[] {
   const nodes = random.chance(0.5) ? ["m1"] : ["m1", "w1"];
@@ -38,7 +44,7 @@ test.each([
 ])("keeps a task through four long reboots, unless another node takes over: %j", async (joins, situations) => {
   const reached = new Set<string>();
   const reboots = Array.from({ length: joins.length > 0 ? 1 : 4 }, () => "quiet-reboot m1 61000");
-  const history = ["create a volume=/srv:/srv restart=on-failure:1000:3", "work", ...joins, ...reboots];
+  const history = ["create a volume=nas:/srv:nfs-driver restart=on-failure:1000:3", "work", ...joins, ...reboots];
   expect(await findViolation(history, { reached })).toBeUndefined();
   expect([...reached]).toEqual(expect.arrayContaining(situations));
 });

@@ -61,9 +61,11 @@ export function checkOperationsEnded(state: State, data: DataInvariant): void {
     assertInvariant(holds === undefined, `${spec.Name} stays stopped for ${holds?.[0]?.reason}`);
     if (isStopped(spec)) continue;
     const waiting = tasks.filter((task) => !isRunning(task));
-    for (const { id: taskId, slot, spec: template, status } of waiting) {
+    for (const { id: taskId, slot, spec: template, status, anonymousVolumes = [] } of waiting) {
       const sources = (template.ContainerSpec.Mounts ?? []).map(({ Source = "" }) => Source);
-      const names = sources.map((source) => source.replace("{{.Task.Slot}}", `${slot}`));
+      const names = sources
+        .map((source) => source.replace("{{.Task.Slot}}", `${slot}`))
+        .concat(anonymousVolumes.map(({ name }) => name));
       const isExcluded = names.flatMap((name) => data.locate(name)).some((node) => !allows(template, node));
       // Only a user may select another copy in place of a deleted one, even if both have the same data.
       const needsChoice = /was deleted|is outdated/.test(status.error ?? "");

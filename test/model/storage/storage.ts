@@ -4,7 +4,7 @@ import { asId, type NodeId, type ServiceId, type TaskId } from "../../../base/id
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import { networkSpec } from "../../../manager/plan/scenario/spec.ts";
 import type { AppliedChange } from "../../../manager/store/state.ts";
-import { findMountingTasks, getTemplateNode, getVolumeNames } from "../../../manager/volume/copies.ts";
+import { expandMounts, findMountingTasks, getTemplateNode, getVolumeNames } from "../../../manager/volume/copies.ts";
 import type { BackupJobItem, JobPoll, JobReport, SnapshotQuery } from "../../../model/backup/job.ts";
 import { type BackupRun, isUnfinished } from "../../../model/backup/run.ts";
 import type { Command } from "../../../model/cluster/command.ts";
@@ -34,12 +34,14 @@ import { isRunSpec } from "../../../model/run/run.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isLive, type Task, type TaskState } from "../../../model/task/task.ts";
 import { getCopyState, getStandbyState } from "../../../model/volume/copy-state.ts";
+import type { DataMount } from "../../../model/volume/data-mount.ts";
 import type { MarkRequest } from "../../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { type MoveOperation, moveOperationChannel, type VolumesQuery } from "../../../model/volume/move-protocol.ts";
 import { listCountsBehind } from "../../../model/volume/refresh-count.ts";
 import { type StandbyOperation, standbyOperationChannel } from "../../../model/volume/standby-protocol.ts";
 import type { Random } from "../../../raft/test/random.ts";
+import { listExclusiveTargets, withAnonymousVolumes } from "../../../worker/replica-data.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { Worker } from "../worker.ts";
 import { CopyActions } from "./copy-actions.ts";
@@ -54,6 +56,7 @@ import { SimulatedStandbys } from "./simulated-standbys.ts";
 import { getStack, Users } from "./users.ts";
 
 const leaderId = asId<"node">("m1");
+const foreignId = "foreign";
 /** Each step takes as long as the pause between two polls of a backup job. */
 const stepMs = 250;
 /** A move needs about twenty messages, so one step delivers several in a row. */
@@ -123,9 +126,20 @@ export class Storage {
         if ((mark?.at ?? (directoryId === disk.getDirectoryId(name) ? markedAt : 0)) < markedAt) return false;
         return disk.volumes.has(name) ? mark?.isSuperseded !== true || mark.at <= decidedAt : !hasData;
       });
-    worker.mayStart = ({ refreshCounts = [], awaitsStandbyNode }) =>
-      awaitsStandbyNode !== true &&
-      listCountsBehind(disk.readCounts(refreshCounts.map(({ name }) => name)), refreshCounts).length === 0;
+    worker.mayStart = (item) => {
+      const { refreshCounts = [], awaitsStandbyNode } = item;
+      const targets = listExclusiveTargets(item);
+      const isBlocked = listMounts(item, nodeId).some(
+        ({ name, target }) => targets.includes(target) && disk.containers.get(foreignId)?.includes(name),
+      );
+      if (isBlocked) this.#reached?.add("foreign-writer");
+      const counts = disk.readCounts(refreshCounts.map(({ name }) => name));
+      return !isBlocked && awaitsStandbyNode !== true && listCountsBehind(counts, refreshCounts).length === 0;
+    };
+    worker.getKeptVolumes = (item) => {
+      const kept = listMounts(item, nodeId).filter(({ kind }) => kind === "anonymous");
+      return kept.length === 0 ? undefined : kept;
+    };
     const before = assertPresent(this.#world.state.node(nodeId)?.description, "the node's description");
     const description = {
       ...before,
@@ -161,6 +175,18 @@ export class Storage {
       if ([...disk.containers.values()].flat().includes(copy.name)) continue;
       this.#data.delete(disk, copy.name);
       disk.marks.delete(copy.name);
+    }
+  }
+
+  /** Starts or stops a container that Skein does not manage, on the latest data that no task has mounted. */
+  setForeignWriter(isRunning: boolean): void {
+    for (const [nodeId, disk] of this.#disks) {
+      disk.containers.delete(foreignId);
+      const mounted = [...disk.containers.values()].flat();
+      const idle = [...disk.volumes.keys()].filter(
+        (name) => this.#data.locate(name).includes(nodeId) && !mounted.includes(name),
+      );
+      if (isRunning) disk.containers.set(foreignId, idle);
     }
   }
 
@@ -271,7 +297,9 @@ export class Storage {
 
   #trackContainer(nodeId: NodeId, item: TaskItem, state: TaskState): void {
     const disk = this.#getDisk(nodeId);
-    const names = getVolumeNames(item, getTemplateNode(nodeId, undefined));
+    const mounts = listMounts(item, nodeId);
+    const names = [...new Set(mounts.map(({ name }) => name))];
+    for (const { kind } of mounts) this.#reached?.add(kind);
     if (state === "ready") for (const name of names) if (!disk.volumes.has(name)) disk.recreate(name);
     if (state !== "starting" && state !== "running") {
       this.#containers.delete(item.id);
@@ -287,6 +315,8 @@ export class Storage {
   #checkStart(nodeId: NodeId, item: TaskItem, names: readonly string[]): void {
     const disk = this.#getDisk(nodeId);
     checkContainerAccess(item);
+    const foreign = disk.containers.get(foreignId)?.find((name) => names.includes(name));
+    assertInvariant(foreign === undefined, `${item.id} and a foreign container write to ${foreign} at the same time`);
     if (this.snapshots.isStateRestored) return;
     this.snapshots.checkStart(item.id);
     for (const name of names) {
@@ -433,6 +463,17 @@ export class Storage {
   #getDisk(id: NodeId): SimulatedNode {
     return assertPresent(this.#disks.get(id), `the disk of ${id}`);
   }
+}
+
+/** The image "declares-volume" has `VOLUME /data`. */
+function listMounts(item: TaskItem, nodeId: NodeId): readonly DataMount[] {
+  const declared = item.spec.ContainerSpec.Image.startsWith("declares-volume") ? ["/data"] : [];
+  const own = expandMounts(item, getTemplateNode(nodeId, undefined));
+  const all = expandMounts(
+    { ...item, spec: withAnonymousVolumes(item.spec, item, declared) },
+    getTemplateNode(nodeId, undefined),
+  );
+  return all.map((mount) => (own.some(({ name }) => name === mount.name) ? mount : { ...mount, kind: "anonymous" }));
 }
 
 /** A host that has rejoined has a node ID such as w1b. */

@@ -202,7 +202,7 @@ export class Users {
   }
 }
 
-/** Returns the stack of a service or volume. */
+/** Returns the stack of a service, a volume, or a host path such as /srv/shop_data. */
 export function getStack(name: string): string {
-  return name.split("_", 1)[0] ?? "";
+  return name.replace(/^\/.*\//, "").split("_", 1)[0] ?? "";
 }

@@ -2,14 +2,14 @@ import { realpath } from "node:fs/promises";
 import { EngineError } from "../../../base/docker/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { volumeSharingLabel } from "../../../model/labels/volume-sharing.ts";
-import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
-import { isScratchPath, normalizePath } from "../../../model/volume/data-mount.ts";
+import { normalizePath } from "../../../model/volume/data-mount.ts";
 import { getPostgresDirectory, isDatabaseDirectory } from "../../../model/volume/database.ts";
 import type { ContainerMount, ContainerStatus } from "../../container.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { inspectHostPath } from "../../engine/volumes/host-path.ts";
 import { label } from "../../naming.ts";
+import { listExclusiveTargets } from "../../replica-data.ts";
 
 /** The task waits, and its status shows the message. */
 export class OtherWriterError extends EngineError {
@@ -34,7 +34,7 @@ export class WriterGuard {
 
   /** Calls `start`, or throws OtherWriterError. */
   async run(task: TaskItem, containerId: string, signal: AbortSignal, start: () => Promise<void>): Promise<void> {
-    const targets = task.data?.isExclusive === true ? listDataTargets(task) : [];
+    const targets = listExclusiveTargets(task);
     if (targets.length === 0) return await start();
     const container = await this.#engine.inspect(containerId);
     const mounts = (container?.mounts ?? []).filter(({ target }) => targets.includes(normalizePath(target)));
@@ -64,12 +64,6 @@ export class WriterGuard {
         );
     }
   }
-}
-
-function listDataTargets({ spec, data }: TaskItem): readonly string[] {
-  const targets = (spec.ContainerSpec.Mounts ?? []).filter(isDataMount).map(({ Target = "" }) => normalizePath(Target));
-  const anonymous = (data?.anonymousVolumes ?? []).map(({ target }) => target);
-  return [...targets, ...anonymous].filter((target) => !isScratchPath(target));
 }
 
 /** Returns a value that is equal for servers that use the same files of a mount. A command is a client of the server. */

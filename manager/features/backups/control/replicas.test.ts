@@ -54,7 +54,7 @@ test("starts all replicas that shared a copy on the copy that the user has chose
 });
 
 test.each([false, true])("does not advise abandoning the copy of another replica (stopped: %s)", (stopped) => {
-  const simulation = deploy("replicas=3");
+  const simulation = deploy("replicas=3", "max=1");
   const slot = [...simulation.state.tasks()].find(({ nodeId }) => nodeId === "w1")?.slot;
   if (stopped) setStopped(simulation, true);
   simulation.setStatus("w1", "down");
@@ -66,7 +66,7 @@ test.each([false, true])("does not advise abandoning the copy of another replica
 
 /** Stops two replicas that have separate copies. Returns their nodes in slot order, and the third node. */
 function stopSeparateReplicas() {
-  const simulation = deploy("replicas=2");
+  const simulation = deploy("replicas=2", "max=9");
   const listHomes = () =>
     [...simulation.state.tasks()]
       .filter(isLive)

@@ -350,7 +350,7 @@ describe("restores", () => {
   });
 
   test("recovers one replica without affecting other replicas that use the same volume name", () => {
-    const simulation = withBackup("replicas=2");
+    const simulation = withBackup("replicas=2", "max=9");
     const slot = [...simulation.state.tasks()].find(({ nodeId }) => nodeId === "w1")?.slot;
     const other = listHosts(simulation).find((host) => host !== "w1") ?? "";
     const backup = simulation.backups.find((each) => each.slot === slot);
