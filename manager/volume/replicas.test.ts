@@ -183,6 +183,11 @@ describe("a second server on a database's files", () => {
     expect(run(`create new replicas=3 ${options}`)).toContain("would run 3 database servers");
   });
 
+  test("is refused for another stack on the same host path", () => {
+    const inStack = (name: string) => `image=redis:7 volume=/srv/redis:/data label=com.docker.stack.namespace=${name}`;
+    expect(start(inStack("a")).run(`create b_db ${inStack("b")}`)).toContain("would start a second server");
+  });
+
   test.each([`${postgres} max=1`, postgres.replace("data:", "data-{{.Task.Slot}}:")])(
     "is not implied by %s",
     (options) => {
