@@ -26,7 +26,7 @@ const flags = {
   ...composeFlags,
   ...previewFlags,
   atomic: boolFlag(
-    "If the deploy fails, restore the stack's previous state, except that a healthy service with data keeps its new image",
+    "If the deploy fails, roll the stack back to what was running before (default true, unless the failed service has another failure action)",
   ),
   "no-build": boolFlag("Do not build images; use previously pushed images or pull them from a registry"),
   prune: boolFlag("Remove services, networks, secrets and configs that are no longer referenced"),

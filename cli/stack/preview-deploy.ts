@@ -40,7 +40,6 @@ async function restoreBackups(context: Context, request: StackRequest, parent: s
   const silent = { ...context, terminal: { ...terminal, warn: () => undefined } };
   const deployment = await prepareDeployment(silent, {
     ...request,
-    confirm: undefined,
     options: { ...options, strict: false },
   });
   const { Changes } = await submitDeployment(silent, deployment);

@@ -153,7 +153,7 @@ test("does not report the stack as removed if a large revision has pushed its ow
 
 test("lists the revision of each service after a failure", async () => {
   await deploy(1);
-  const { outcome } = await startStuckDeploy(2);
+  const { outcome } = await startStuckDeploy(2, "--atomic=false");
   failApi();
   const { exitCode, stderr } = await outcome;
   expect(exitCode).toBe(1);
@@ -192,14 +192,18 @@ test("prints a rollback that returns to the newer database after the older image
   for (const tag of [1, 2]) await deployTag(tag);
   cluster.pauseTasks();
   const accepted = new Promise<void>((resolve) => cluster.onChange(resolve));
-  const outcome = run("stack rollback --timeout=2s shop");
+  const outcome = run("stack rollback --yes --timeout=2s shop");
   await accepted;
   cluster.play("wait 2000");
   const command = /run: skein (.*)\n$/.exec((await outcome).stderr)?.[1] ?? "";
   cluster.runTasks();
   expect(await run(`${command} --strict`)).toMatchObject({ exitCode: 0, stderr: "" });
-  expect(["db", "web"].map(getImage)).toEqual(["db:2", "web:1"]);
-  expect((await readHistory())[0]).toBe("4/rollback to 1, except for shop_db/succeeded");
+  expect(["db", "web"].map(getImage)).toEqual(["db:2", "web:2"]);
+  expect(await run("stack rollback --to 1 shop")).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining("keeps its image db:2"),
+  });
+  expect((await readHistory())[0]).toBe("5/rollback to 1, except for shop_db/succeeded");
 });
 
 test("lists a service that has left the file, with the revision that deployed it", async () => {
@@ -214,11 +218,11 @@ test("lists a service that has left the file, with the revision that deployed it
     ]);
 });
 
-function deployCanary(version: number) {
+function deployCanary(version: number, flags = "") {
   const [api, web] = [{ image: `api:${version}` }, { image: `web:${version}`, "x-skein": { canary: 1 } }];
   const services = { api, web, worker: { image: `worker:${version}`, depends_on: ["web"], deploy: pausing } };
   writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
-  return run("stack deploy --resolve-image=never shop");
+  return run(`stack deploy --resolve-image=never shop ${flags}`.trim());
 }
 
 test("exports the version that serves while a canary waits, and names the last success", async () => {
@@ -230,7 +234,7 @@ test("exports the version that serves while a canary waits, and names the last s
 
 describe("service promote", () => {
   beforeEach(async () => {
-    for (const version of [1, 2]) await deployCanary(version);
+    for (const version of [1, 2]) await deployCanary(version, "--atomic=false");
   });
 
   test("follows the revision that it resumes, and ends with its table", async () => {
@@ -291,7 +295,7 @@ test("says that skipping a failed release command leaves the dependent service o
   const deployTag = (tag: number, web = {}) => {
     const services = { web: { image: `web:${tag}`, ...web }, worker: { image: `worker:${tag}`, depends_on: ["web"] } };
     writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services }));
-    return run("stack deploy --resolve-image=never -d shop");
+    return run("stack deploy --resolve-image=never --atomic=false -d shop");
   };
   await deployTag(1);
   cluster.pauseTasks();
@@ -304,7 +308,7 @@ test("says that skipping a failed release command leaves the dependent service o
   expect(await run("service promote --force -d shop_web")).toMatchObject({ exitCode: 0, stderr });
 });
 
-test("prints a command that brings back a rotated secret after a rollback", async () => {
+test("keeps a rotated secret in a rollback, and ends by naming it", async () => {
   const deployWith = (tag: number) => {
     const file = {
       services: { web: { image: `web:${tag}`, secrets: ["key"] } },
@@ -314,8 +318,9 @@ test("prints a command that brings back a rotated secret after a rollback", asyn
     return run("stack deploy --resolve-image=never shop", { environment: { KEY: `password ${tag}` } });
   };
   for (const tag of [1, 2]) await deployWith(tag);
-  const { stderr } = await run("stack rollback shop");
-  expect((await run(/run: skein (secret .*)/.exec(stderr)?.[1] ?? "")).exitCode).toBe(0);
+  const stderr = expect.stringMatching(/shop_web keeps the newer secret shop_key.2\n.*--to 1 --yes shop\n$/);
+  expect(await run("stack rollback shop")).toMatchObject({ exitCode: 0, stderr });
+  expect(await run("stack rollback --to 1 shop"), "nothing is left").toMatchObject({ exitCode: 1, stderr });
   expect(cluster.world.state.serviceByName("shop_web")?.spec.TaskTemplate.ContainerSpec).toMatchObject({
     Image: "web:1",
     Secrets: [{ SecretName: "shop_key.2" }],
@@ -345,7 +350,6 @@ test.each([
   };
   await deployWith(1, { image: "db:1", volumes: ["data:/data"] });
   const { stdout } = await deployWith(2, { image, volumes: [`${volume}:/data`] });
-  expect(stdout).toContain("skein stack rollback --to 1 --keep shop_db shop");
   expect((await run(/To abort, run: +skein (.*)/.exec(stdout)?.[1] ?? "")).exitCode).toBe(0);
   expect(["db", "web"].map(getImage)).toEqual([image, "web:1"]);
   expect(cluster.world.state.serviceByName("shop_db")?.spec.TaskTemplate.ContainerSpec.Mounts).toMatchObject([
@@ -393,7 +397,7 @@ test("reports a scheduled job as scheduled, and a forced run as unfinished", asy
 
 test("does not count the old tasks of an update as missing", async () => {
   await deploy(1);
-  const { outcome } = await startStuckDeploy(2, "--timeout=2s");
+  const { outcome } = await startStuckDeploy(2, "--timeout=2s --atomic=false");
   cluster.play("wait 2000");
   const { stdout, stderr } = await outcome;
   expect(stderr).toMatch(/timed out after 2s: 0\/1 updated\nshop_api: 0 of 1 updated\n/);
@@ -407,7 +411,7 @@ test("fails the revision when --timeout expires", async () => {
   expect(await outcome).toMatchObject({ exitCode: 1, stderr });
 });
 
-test("waits for the rollback of a failed --atomic deploy, and exits with code 1", async () => {
+test("waits for the rollback of a failed deploy, and exits with code 1", async () => {
   await deploy(1);
   const { outcome } = await startStuckDeploy(2, "--atomic");
   failApi();
@@ -441,9 +445,9 @@ test("names the service that --atomic has kept on another volume, and prints the
   cluster.runTasks();
   const { stderr } = await outcome;
   expect(stderr).toContain("Stack shop was rolled back to revision 1, except for shop_db\n");
-  expect(stderr).toMatch(/previous data is in shop_old.*\nTo return to the previous data, run: .*\n$/);
+  expect(stderr).toMatch(/shop_db keeps its data in shop_new\nTo restore the older data.* run: .*\n$/);
   expect((await readHistory())[0]).toBe("3/rollback to 1, except for shop_db/succeeded");
-  expect((await run(`${/run: skein (.*)\n$/.exec(stderr)?.[1]} --yes`)).exitCode).toBe(0);
+  expect((await run(/run: skein (.*)\n$/.exec(stderr)?.[1] ?? "")).exitCode).toBe(0);
   expect(cluster.world.state.serviceByName("shop_db")?.spec.TaskTemplate.ContainerSpec.Mounts).toMatchObject([
     { Source: "shop_old" },
   ]);

@@ -1,28 +1,26 @@
 import { formatChange } from "../../client/stack/changes.ts";
 import { previewRollback, rollbackStack } from "../../client/stack/rollback.ts";
 import { command } from "../command.ts";
-import { stringListFlag, uintFlag } from "../flag.ts";
-import { findPrompt } from "./prompt.ts";
+import { boolFlag, stringListFlag, uintFlag } from "../flag.ts";
 import { revisionFlags } from "./revision-flags.ts";
 
 export const rollback = command({
   usage: "stack rollback [OPTIONS] STACK",
   summary: "Restore an earlier revision of a stack",
   about:
-    "Restore the service specs, image digests, configs and secrets of a successful revision, and wait until the services converge. Only services that differ are " +
-    "restarted, and services that later revisions added are removed. A rollback runs no release commands or jobs, and does not undo migrations or changes to volumes. " +
-    "On a terminal, it asks before it switches a service to other data, or restores a version that was rolled back.",
+    "Return the services to what was running before the latest deploy, and wait until they converge. Only services that differ are restarted, and services that " +
+    "later revisions added are removed. The stack keeps its volumes, database images, newer secrets, access restrictions and backups, and the last lines name them. " +
+    "A rollback runs no release commands or jobs, and does not undo migrations. Repeating it changes nothing.",
   examples: [
     ["skein stack rollback shop", "Undo the latest deploy"],
-    ["skein stack rollback --to 7 --keep db shop", "Restore revision 7, but leave the service db as it is"],
+    ["skein stack rollback --to 7 --keep api shop", "Restore revision 7, but leave the service api as it is"],
   ],
   next: "run 'skein stack history STACK' to list the revisions",
   flags: {
     ...revisionFlags,
-    keep: stringListFlag(
-      "Service to leave on its version, such as an upgraded database (after a failed rollback: the version before that rollback)",
-    ),
-    to: uintFlag("Revision to restore (default: the last successful revision before the latest deploy)"),
+    keep: stringListFlag("Service to leave on its version (after a failed rollback: the version before that rollback)"),
+    to: uintFlag("Revision to restore (default: what was running before the latest deploy)"),
+    yes: boolFlag("Also restore the older volumes, database images, secrets, access restrictions and backups", "y"),
   },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [stack = ""]) => {
@@ -32,12 +30,13 @@ export const rollback = command({
       to: values.to,
       keep: values.keep,
       options: values,
-      confirm: findPrompt(context, values.yes),
+      isExact: values.yes,
     };
     if (values["dry-run"] !== true) return rollbackStack(context, request);
-    const { to, changes } = await previewRollback(context, request);
+    const { to, changes, kept } = await previewRollback(context, request);
     terminal.printLine(`Changes to restore revision ${to} of stack ${stack}:`);
     for (const change of changes) terminal.printLine(formatChange(change));
+    for (const line of kept) terminal.printLine(`note: ${line}`);
     return 0;
   },
 });

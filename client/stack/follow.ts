@@ -1,11 +1,11 @@
-import { describeKeptServices, formatExceptions } from "../../base/kept-services.ts";
+import { formatExceptions } from "../../base/kept-services.ts";
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
 import { ApiError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { getTimeoutMs, printTaskWarnings, reportKeptImages } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";
 import { describePending, printFailureCause } from "./failure-report.ts";
-import { describeCanaryPause, describeRecovery } from "./recovery.ts";
+import { describeCanaryPause, describeKept, describeRecovery } from "./recovery.ts";
 import type { RevisionOptions } from "./request.ts";
 import { formatResultTable } from "./result-table.ts";
 import { checkRoutes } from "./route-checks.ts";
@@ -72,7 +72,8 @@ export async function followRevision(
     ),
   );
   if (revision !== undefined) printNextSteps(context, subject, revision);
-  return exitCode;
+  if (response.KeptDetails !== undefined) terminal.warn(describeKept(stack, response));
+  return response.IsIncomplete === true ? 1 : exitCode;
 }
 
 /** Reports a revision that a promotion has resumed, until it has a result. Returns the exit code. */
@@ -168,8 +169,7 @@ async function reportFailure(
   const { stack, options } = subject;
   const { RolledBackBy, State, Warnings } = revision;
   await printFailureCause(context, stack, watcher, revision);
-  if (RolledBackBy !== undefined)
-    terminal.warn(`Rolling back stack ${stack} with revision ${RolledBackBy}, because --atomic is set\n`);
+  if (RolledBackBy !== undefined) terminal.warn(`Rolling back stack ${stack} with revision ${RolledBackBy}\n`);
   printWarnings(terminal, Warnings);
   if (RolledBackBy !== undefined) {
     const rollbackWatcher = new RevisionWatcher(context, stack, RolledBackBy, options);
@@ -183,10 +183,10 @@ async function reportFailure(
       terminal.warn(`Stack ${stack} was rolled back to revision ${RollbackTo}${escapeLine(formatExceptions(Kept))}\n`);
     terminal.warn(await formatResult(context, subject, rollback));
     if (rollback.State !== "succeeded") terminal.warn(describeContinuation(stack, rollback));
-    for (const line of describeKeptServices(stack, RollbackTo, Kept)) terminal.warn(`${escapeLine(line)}\n`);
+    terminal.warn(describeKept(stack, rollback));
     return 1;
   }
   terminal.warn(await formatResult(context, subject, revision));
-  if (State === "failed") terminal.warn(describeRecovery(stack, revision));
+  if (State === "failed") terminal.warn(describeKept(stack, revision) + describeRecovery(stack, revision));
   return 1;
 }

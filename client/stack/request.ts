@@ -96,7 +96,7 @@ export function toDeployBody(deployment: Deployment): DeployBody {
     Networks: plan.networks,
     Secrets: plan.secrets,
     Configs: plan.configs,
-    Atomic: options.atomic === true,
+    ...(options.atomic !== undefined && { Atomic: options.atomic }),
     Prune: options.prune === true,
     Keep: {
       Services: disabled.map((key) => `${stack}_${key}`),

@@ -2,12 +2,10 @@ import type { StackDeployResponse } from "../../model/stack/api.ts";
 import type { ClientContext } from "../context.ts";
 import { enforceStrict, printWarnings } from "./warnings.ts";
 
-/* Shows the managers' warnings about a deploy or rollback, and lets --strict or the user refuse it. */
+/* Shows the managers' warnings about a deploy or rollback, and lets --strict refuse it. */
 
 export interface Review {
   readonly options: { readonly strict?: boolean | undefined };
-  /** Prompts the user, and throws if the user declines. Absent in a script, which only gets the warnings. */
-  readonly confirm?: (() => Promise<void>) | undefined;
 }
 
 export interface Submission {
@@ -25,10 +23,7 @@ export async function submitReviewed(
   send: Sender,
 ): Promise<StackDeployResponse> {
   const printed = new Set<string>();
-  if (review.options.strict === true || review.confirm !== undefined) {
-    const { Confirmations = [] } = await previewReviewed(context, review, send, printed);
-    if (Confirmations.length > 0) await review.confirm?.();
-  }
+  if (review.options.strict === true) await previewReviewed(context, review, send, printed);
   const submission = await send(false);
   printNew(context, submission, printed);
   return submission.response;

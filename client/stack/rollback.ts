@@ -7,11 +7,13 @@ import { previewReviewed, type Review, type Submission, submitReviewed } from ".
 import { postRevision } from "./revisions.ts";
 import { listStackServices } from "./services.ts";
 
-interface RollbackRequest extends Review {
+interface RollbackRequest {
   readonly stack: string;
   /** By default, the managers choose the revision. */
   readonly to?: number | undefined;
   readonly keep?: readonly string[] | undefined;
+  /** See `StackRollbackRequest.Exact`. */
+  readonly isExact?: boolean | undefined;
   readonly options: RevisionOptions & Review["options"];
 }
 
@@ -19,10 +21,8 @@ export interface RollbackPreview {
   /** The revision that the rollback would restore. */
   readonly to: number | undefined;
   readonly changes: readonly StackChange[];
-  /** The services whose data is at risk, unless the rollback keeps them. */
-  readonly atRisk: readonly string[];
-  /** The printed warnings about a risk to data. */
-  readonly confirmations: readonly string[];
+  /** One sentence for each setting that the rollback does not restore. */
+  readonly kept: readonly string[];
 }
 
 /** Restores a revision, watches the managers apply it, and returns the exit code. */
@@ -35,32 +35,27 @@ export async function previewRollback(context: ClientContext, request: RollbackR
   const {
     RollbackTo,
     Changes,
-    AtRisk = [],
-    Confirmations = [],
+    KeptDetails = [],
   } = await previewReviewed(context, request, createSender(context, request));
   return {
     to: RollbackTo,
-    atRisk: AtRisk,
-    confirmations: Confirmations,
+    kept: KeptDetails,
     changes: toStackChanges(Changes, await listStackServices(context.api, request.stack)),
   };
 }
 
-/** After a dry run, the rollback keeps the target that was reviewed, even if a colleague has rolled back in between. */
 function createSender(
   context: ClientContext,
-  { stack, to, keep = [], options }: RollbackRequest,
+  { stack, to, keep = [], isExact, options }: RollbackRequest,
 ): (isDryRun: boolean) => Promise<Submission> {
-  let target = to;
   return async (DryRun) => {
     const body: StackRollbackRequest = {
       ...toRevisionFields(options),
       DryRun,
+      ...(isExact === true && { Exact: true }),
       ...(keep.length > 0 && { Keep: keep }),
-      ...(target !== undefined && { To: target }),
+      ...(to !== undefined && { To: to }),
     };
-    const response = await postRevision(context, stack, "rollback", body);
-    target ??= response.RollbackTo;
-    return { response };
+    return { response: await postRevision(context, stack, "rollback", body) };
   };
 }

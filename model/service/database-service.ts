@@ -6,7 +6,7 @@ import type { ServiceSpec } from "./spec.ts";
 /** These servers convert their files in an upgrade. Their images declare a volume, so they have data without a mount too. */
 const serverImages =
   /^(postgres(ql)?|postgis|pgvector|timescaledb(-ha)?|mysql(-server)?|mariadb|percona(-server)?|mongo(db)?|redis(-stack(-server)?)?|valkey|(elastic|open|meili)search|clickhouse(-server)?|etcd|rabbitmq|kafka|influxdb|couchdb|neo4j|cockroach|cassandra|minio)$/;
-const serviceNames = /(^|[_-])(db|database|postgres(ql)?|mysql|mariadb|mongo(db)?)$/;
+const genericNames = /(^|[_-])(db|database|postgres(ql)?|mysql|mariadb|mongo(db)?)$/;
 
 /** Whether an older image of the service may be unable to read its data. Plain files, such as uploads, do not count. */
 export function isDatabaseService(spec: ServiceSpec): boolean {
@@ -15,7 +15,11 @@ export function isDatabaseService(spec: ServiceSpec): boolean {
   const hasServerImage = serverImages.test(getImageName(spec));
   // A client, such as a job that runs `psql`, has the same image with another command.
   if (mounts.length === 0) return hasServerImage && runsDefaultProgram(spec);
-  return hasServerImage || serviceNames.test(spec.Name) || isMember(spec.TaskTemplate);
+  return (
+    hasServerImage ||
+    [spec.Name, getImageName(spec)].some((name) => genericNames.test(name)) ||
+    isMember(spec.TaskTemplate)
+  );
 }
 
 function runsDefaultProgram({ TaskTemplate: { ContainerSpec } }: ServiceSpec): boolean {

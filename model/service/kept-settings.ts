@@ -33,6 +33,8 @@ export interface CurrentState {
   readonly working: readonly ServiceSpec[];
   /** The service's images, in the order of their first use. */
   readonly images: readonly string[];
+  /** The volumes and host paths that the same rollback returns to another service. */
+  readonly handedOver?: ReadonlySet<string>;
   /** The labels of the other services on the same hosts. */
   readonly sharers: readonly Labels[];
 }
@@ -54,7 +56,7 @@ type Rule = (target: ServiceSpec) => KeptResult;
 export function keepSettings(view: Pick<View, "secrets">, target: ServiceSpec, current: CurrentState): KeptResult {
   const { requested, data } = current;
   const rules: readonly Rule[] = [
-    (spec) => (data === undefined ? keepNothing(spec) : keepData(spec, data, current.images)),
+    (spec) => (data === undefined ? keepNothing(spec) : keepData(spec, data, current)),
     (spec) => keepSecrets(view, spec, current),
     (spec) => keepAccess(spec, requested.Labels, current.sharers),
     (spec) => keepPublishAddresses(spec, requested),
@@ -74,9 +76,9 @@ function keepNothing(spec: ServiceSpec): KeptResult {
   return { spec, kept: [] };
 }
 
-function keepData(target: ServiceSpec, data: ServiceSpec, images: readonly string[]): KeptResult {
+function keepData(target: ServiceSpec, data: ServiceSpec, { images, handedOver }: CurrentState): KeptResult {
   const [from, to] = [data.TaskTemplate.ContainerSpec, target.TaskTemplate.ContainerSpec];
-  const lost = listLostMounts(data, target);
+  const lost = listLostMounts(data, target).filter(({ Source = "" }) => handedOver?.has(Source) !== true);
   const names = lost.map(({ Source = "" }) => formatVolumeName(Source, data)).join(", ");
   const kept: KeptSetting[] = lost.length === 0 ? [] : [{ kind: "volume", text: `its data in ${names}` }];
   const isDatabase = isDatabaseService(data) && !isJob(data);

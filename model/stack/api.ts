@@ -57,6 +57,7 @@ export interface StackDeployRequest<Spec = unknown, Network = unknown>
    * the parts, so the status is 409 after a leader change, and the client must send them again.
    */
   readonly Parts?: readonly string[];
+  /** Whether a failure starts a rollback. Without this field it does, unless the service has an explicit failure action. */
   readonly Atomic?: boolean;
   readonly Prune?: boolean;
   /** The names of objects that `Prune` must keep: services of inactive profiles, and external objects. */
@@ -79,6 +80,8 @@ export interface StackRollbackRequest extends StackOptions {
    * such a service, it gets its spec from before these rollbacks.
    */
   readonly Keep?: readonly string[];
+  /** Also restores the target's volumes, database images, secrets, access restrictions, backups and replica counts. */
+  readonly Exact?: boolean;
 }
 
 export interface StackDeployResponse {
@@ -98,8 +101,10 @@ export interface StackDeployResponse {
   readonly Confirmations?: readonly string[];
   /** In a dry run, the losses for which the leader would refuse the deploy. */
   readonly Losses?: readonly Loss[];
-  /** The services whose data a rollback puts at risk, unless its `Keep` names them. */
-  readonly AtRisk?: readonly string[];
+  /** For a rollback, one sentence for each setting that it does not restore. */
+  readonly KeptDetails?: readonly string[];
+  /** Set if a rollback cannot restore a service, or keeps everything that differs from its target. */
+  readonly IsIncomplete?: true;
 }
 
 export interface StackObjectChange {
@@ -127,7 +132,7 @@ export type StackRevisionState =
 
 export interface StackRevisionSummary {
   readonly Number: number;
-  /** `import` records the changes that other commands have made before a deploy. */
+  /** `import` records what was running before a revision, if no other revision has that state. */
   readonly Kind: "deploy" | "rollback" | "import";
   readonly State: StackRevisionState;
   readonly CreatedAt: string;
@@ -160,6 +165,8 @@ export interface StackRevisionDetails extends StackRevisionSummary {
   readonly Failure?: StackFailure;
   /** For the latest revision, if it is paused or has failed: the rollback that leads to a working stack. */
   readonly Recovery?: StackRecovery;
+  /** See `StackDeployResponse`. */
+  readonly KeptDetails?: readonly string[];
   /** In the order of the deploy. */
   readonly Services: readonly StackServiceStatus[];
   /** The stack's services that the revision does not deploy. */
@@ -219,6 +226,6 @@ export interface StackServiceStatus {
 /** The response of `GET /skein/v1/services/{id}/rollback`. */
 export interface ServiceRollbackPreview {
   readonly Warnings: readonly string[];
-  /** The warnings that a user on a terminal must confirm. */
+  /** Always empty, because a rollback needs no confirmation. */
   readonly Confirmations: readonly string[];
 }

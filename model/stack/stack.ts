@@ -34,7 +34,10 @@ export interface StackRevision {
   readonly finishedAt?: Instant;
   readonly by?: string;
   readonly message?: string;
-  readonly isAtomic?: true;
+  /** `default` rolls back too, unless the service that has failed has an explicit failure action. */
+  readonly onFailure: "rollback" | "default" | "stay";
+  /** The record of what was running before this revision. Absent if nothing was running. */
+  readonly previous?: number;
   /** The index of the next step in the plan. */
   readonly step: number;
   /** The start of the current wait. */
@@ -58,8 +61,6 @@ export interface StackPlan {
   /** The stack's services that the revision neither deploys nor removes, as of the last successful revision. */
   readonly others: readonly OtherService[];
   readonly reservations: readonly PlannedService[];
-  /** For an atomic deploy or a rollback, the services as it has found them. Version 0.3 does not keep their specs. */
-  readonly prior?: readonly PriorService[];
   readonly steps: readonly DeployStep[];
   /** A rollback creates these networks again if they were pruned. */
   readonly networks: readonly NetworkSpec[];
@@ -94,13 +95,18 @@ export interface PlannedService {
   readonly isPushed?: true;
   /** Set if a revision has created the service. A rollback removes no other service. */
   readonly isOwned?: true;
-  /** The service when the revision was accepted, with the highest numbers that it had used. */
-  readonly before?: { readonly id: ServiceId; readonly revision: number; readonly specVersion: number };
+  readonly before?: ServiceBefore;
 }
 
-export interface PriorService extends PlannedService {
-  /** Whether the service's tasks were running this spec, and had passed their monitor period. */
-  readonly works: boolean;
+/** A service when a revision was accepted. */
+export interface ServiceBefore {
+  readonly id: ServiceId;
+  /** `revision` and `specVersion` are the highest numbers that the service had used. */
+  readonly revision: number;
+  readonly specVersion: number;
+  readonly state: "working" | "broken" | "stopped";
+  /** Absent unless the service is replicated. */
+  readonly replicas?: number;
 }
 
 export type OtherService = PlannedService | Pick<PlannedService, "name" | "isOwned">;

@@ -205,7 +205,7 @@ function checkTaskCounts(state: State, service: Service): void {
     `${service.spec.Name} is stopped and has live tasks`,
   );
   const tasks = allTasks.filter(isReplica);
-  const mode = getMode(service.spec.Mode);
+  const mode = getMode(getServingService(service).spec.Mode);
   if (mode.kind === "replicated-job" || mode.kind === "global-job") {
     checkJobLimits(service, tasks);
     return;

@@ -3,7 +3,6 @@ import { sendSpec } from "../../../client/service/spec/send.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
 import { indentContinuationLines } from "../../../client/text/escape.ts";
 import type { Service, ServiceCreateResponse } from "../../../model/api/responses.ts";
-import { isSame } from "../../../model/service/spec-equality.ts";
 import { command } from "../../command.ts";
 import { boolFlag, uintFlag } from "../../flag.ts";
 import { waitFlags } from "../spec/flags.ts";
@@ -31,8 +30,8 @@ export const rollback = command({
     const { before, warnings } = await requestRollback(context.api, service, values);
     context.terminal.print(`${name}\n`);
     const waitTarget = { id: service.ID, previousUpdateStartTime: before.UpdateStatus?.StartedAt, isRollback: true };
-    const keepsAll =
-      warnings.length > 0 && isSame((await context.api.get<Service>(`/services/${service.ID}`)).Spec, before.Spec);
+    const readSpec = async (): Promise<unknown> => (await context.api.get<Service>(`/services/${service.ID}`)).Spec;
+    const keepsAll = warnings.length > 0 && JSON.stringify(await readSpec()) === JSON.stringify(before.Spec);
     const exitCode = keepsAll ? 1 : values.detach === true ? 0 : await waitForServices(context, [waitTarget], values);
     for (const warning of warnings) context.terminal.warn(`${warning}\n`);
     return exitCode;

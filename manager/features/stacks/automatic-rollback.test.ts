@@ -12,12 +12,12 @@ beforeEach(() => {
 const data = "volume=shop_data:/data";
 const failing = "skein.release.command=false";
 
-/** Returns the warnings of the failed revision. */
+/** Returns the sentences about the settings that the rollback has kept. */
 async function failAtomically(file: StackFile, options = {}): Promise<string> {
-  const { Revision = 0 } = await cluster.deploy(file, { Atomic: true, ...options });
-  const { State, Warnings } = await cluster.admin.inspect(Revision);
+  const { Revision = 0 } = await cluster.deploy(file, { Atomic: undefined, ...options });
+  const { State, RolledBackBy = 0 } = await cluster.admin.inspect(Revision);
   expect([State, cluster.states.at(-1)]).toEqual(["failed", "succeeded"]);
-  return Warnings.join("\n");
+  return (await cluster.admin.inspect(RolledBackBy)).KeptDetails?.join("\n") ?? "";
 }
 
 const findTask = (key: string) => cluster.runningTasks.find(({ serviceName }) => serviceName === `shop_${key}`);
@@ -41,26 +41,25 @@ test("ends the revision if its automatic rollback does not fit into a Raft entry
 
 describe("a service with data", () => {
   test.each([
-    [`image=db:2 ${data}`, "db:2", "previous image may be unable to read the data in shop_data"],
-    ["volume=shop_new:/data", "db:1", "now keeps its data in shop_new"],
+    [`image=db:2 ${data}`, "db:2", "image db:2, because db:1 may be unable to read its data"],
+    ["volume=shop_new:/data", "db:1", "data in shop_new"],
   ])("keeps running with %s", async (db, image, reason) => {
     await cluster.deploy({ db: data, api: "", web: "" });
-    const warnings = await failAtomically({ db, api: "image=api:2", web: `after=db image=web:2 ${failing}` });
-    expect(warnings).toMatch(new RegExp(`keeps the new version of service shop_db, because .*${reason}`));
+    const kept = await failAtomically({ db, api: "image=api:2", web: `after=db image=web:2 ${failing}` });
+    expect(kept).toBe(`service shop_db keeps its ${reason}`);
     expect(cluster.runningImages).toEqual(["api:1", image, "web:1"]);
     expect(cluster.world.state.tasksOfService(cluster.getService("db").id)).toHaveLength(2);
   });
 
   test.each([
-    [`image=db:2 ${data}`, /Only if the previous image can read the data, run: .* --to 1 shop$/, "older image"],
-    ["volume=shop_new:/data", /previous data is in shop_data.* run: .* --to 1 shop$/, "no longer mounts shop_new"],
-  ])("with %s is an exception in the history, and a rollback asks before it restores it", async (db, hint, risk) => {
+    [`image=db:2 ${data}`, "older image"],
+    ["volume=shop_new:/data", "no longer mounts shop_new"],
+  ])("with %s is an exception in the history, and only an exact rollback restores it", async (db, risk) => {
     await cluster.deploy({ db: data, web: "" });
     await failAtomically({ db, web: `after=db image=web:2 ${failing}` });
-    const { Notes = [] } = await cluster.admin.rollBack();
-    expect(Notes[0]).toContain("rolled back the latest deploy, except for shop_db.");
-    expect(Notes[0]).toMatch(hint);
-    expect((await cluster.admin.rollBack({ To: 1 })).Confirmations).toEqual([expect.stringContaining(risk)]);
+    expect(await cluster.admin.rollBack()).toMatchObject({ Unchanged: true, RollbackTo: 1 });
+    expect(await cluster.admin.rollBack({ To: 1 })).toMatchObject({ Unchanged: true, IsIncomplete: true });
+    expect((await cluster.admin.rollBack({ Exact: true })).Warnings).toContainEqual(expect.stringContaining(risk));
     const history = await cluster.admin.listRevisions();
     expect(history.map(({ Kept }) => Kept?.map(({ Name }) => Name))).toEqual([
       undefined,
@@ -84,10 +83,10 @@ describe("a service with data", () => {
     expect(cluster.runningImages).toEqual(["db:1"]);
   });
 
-  test("is restored by a second rollback if it never finishes starting", async () => {
+  test("is restored if its container has not started", async () => {
     await cluster.deploy({ db: data, web: "" });
     await cluster.deploy({ db: `image=db:hang ${data}`, web: "image=web:bad" }, { Atomic: true });
-    expect(cluster.states).toEqual(["succeeded", "failed", "failed", "succeeded"]);
+    expect(cluster.states).toEqual(["succeeded", "failed", "succeeded"]);
     expect(cluster.runningImages).toEqual(["db:1", "web:1"]);
   });
 
@@ -117,17 +116,17 @@ describe("a service with data", () => {
   test("is not replaced by its older image under its previous name", async () => {
     await cluster.deploy({ db: data, web: "" });
     const file = { pg: `image=db:2 ${data}`, web: `after=pg image=web:2 ${failing}` };
-    expect(await failAtomically(file, { Prune: true })).toContain("shop_pg, and does not restore shop_db");
+    expect(await failAtomically(file, { Prune: true })).toContain(
+      "shop_db is not restored, because shop_pg has its data",
+    );
     expect(cluster.runningImages).toEqual(["db:2", "web:1"]);
-    expect((await cluster.admin.rollBack()).Notes?.[0]).toContain("Service shop_db was not restored, because shop_pg");
   });
 
-  test("gets no advice about previous data when the failed deploy has added its first volume", async () => {
+  test("keeps the volume that the failed deploy has added", async () => {
     await cluster.deploy({ db: "", web: "" });
-    await failAtomically({ db: data, web: `after=db image=web:2 ${failing}` });
-    const [note] = (await cluster.admin.rollBack()).Notes ?? [];
-    expect(note).toMatch(/shop_db keeps the version of the failed deploy.* Fix the cause, and deploy again/);
-    expect(note).not.toContain("previous data");
+    expect(await failAtomically({ db: data, web: `after=db image=web:2 ${failing}` })).toContain(
+      "its data in shop_data",
+    );
   });
 });
 
@@ -164,8 +163,7 @@ describe("the state before the deploy", () => {
     await cluster.wait(20);
     await failAtomically({ api: "image=api:3", added: "", web: `image=web:3 ${failing}` });
     expect(cluster.runningImages).toEqual(["added:1", "api:2", "web:1"]);
-    const { Kept = [] } = await cluster.admin.inspect(4);
-    expect(Kept.map(({ Name, Reason }) => `${Name} ${Reason}`).sort()).toEqual(["shop_added spec", "shop_api spec"]);
+    expect((await cluster.admin.listRevisions()).slice(2)).toMatchObject([{ Kind: "import" }, {}, { RollbackTo: 3 }]);
   });
 
   test.each([true, false])(
@@ -195,4 +193,49 @@ test("a rollback starts the old version first if the update does", async () => {
   await cluster.admin.rollBack();
   const tasks = cluster.world.state.tasksOfService(cluster.getService("web").id);
   expect(tasks.filter(({ desiredState }) => desiredState === "running")).toHaveLength(2);
+});
+
+describe("by default", () => {
+  const getImage = (key: string) => cluster.getService(key).spec.TaskTemplate.ContainerSpec.Image;
+
+  test.each([
+    [undefined, "web:bad"],
+    [true, "web:1"],
+  ])("an explicit failure action wins unless Atomic is set (%s)", async (Atomic, image) => {
+    await cluster.deploy({ web: "" });
+    await cluster.deploy({ web: "image=web:bad onfail=pause" }, { Atomic });
+    expect(getImage("web")).toBe(image);
+  });
+
+  test("a failed first deploy has no warning about a rollback", async () => {
+    await cluster.deploy({ web: "image=web:bad" }, { Atomic: undefined });
+    expect(await cluster.admin.inspect(1)).toMatchObject({ State: "failed", Warnings: [] });
+  });
+
+  test("a fix stays if the deploy fails only because another service was already broken", async () => {
+    await cluster.deploy({ api: "", web: "" });
+    await cluster.deploy({ api: "", web: "", report: "image=report:hang" }, { TimeoutMs: 10_000 });
+    await cluster.deploy(
+      { api: "image=api:2", web: "", report: "image=report:hang" },
+      { Atomic: undefined, TimeoutMs: 30_000 },
+    );
+    expect([cluster.states.at(-1), getImage("api")]).toEqual(["failed", "api:2"]);
+  });
+
+  test("a secret that only the failed deploy has introduced goes back", async () => {
+    for (const [content, tag] of [
+      ["good", "1"],
+      ["wrong", "bad"],
+    ]) {
+      const Secrets = [cluster.admin.toFile("shop_key", `${content}`)];
+      await cluster.deploy(
+        { api: "secret=shop_key", web: `secret=shop_key after=api image=web:${tag}` },
+        { Atomic: undefined, Secrets },
+      );
+    }
+    expect(cluster.runningTasks.map(({ spec }) => spec.ContainerSpec.Secrets?.[0]?.SecretName)).toEqual([
+      "shop_key",
+      "shop_key",
+    ]);
+  });
 });

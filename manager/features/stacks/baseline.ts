@@ -1,8 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { isReservation } from "../../../model/http/reservation.ts";
-import { withReplicas } from "../../../model/labels/features/autoscaling.ts";
-import { isStopped } from "../../../model/labels/stopped.ts";
+import { getStopCause, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { isHeld } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
@@ -11,17 +10,16 @@ import { evaluateHealth, evaluateReplicas } from "../../plan/rollout/health.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import {
   type Deploy,
-  findFallback,
+  findPrevious,
   findStackService,
   getSpec,
   hasSucceeded,
   listDeploys,
   listRecordedServices,
   listServices,
-  listWrittenNames,
-  withKeptSpecs,
+  wasBlocked,
 } from "./history.ts";
-import { isOnSpec } from "./recorded-spec.ts";
+import { isOnSpec, toRecordedSpec } from "./recorded-spec.ts";
 
 /* The state of a stack when a revision is accepted. */
 
@@ -42,67 +40,79 @@ export function listRecentVersions(view: View, stack: string): RecentVersions {
   return { versionsByName, removed };
 }
 
-/** The last success, with the manual changes that are known to work. */
+/** What runs and works: a record, with the changes that other commands have made since. */
 export interface Baseline {
-  readonly success: Deploy | undefined;
-  /** The services of the last success that keep their recorded spec. */
+  readonly record: Deploy | undefined;
+  /** The services of the record that keep their recorded spec. A service that does not work is among them. */
   readonly kept: readonly PlannedService[];
+  /** The services that work with another spec, even if that spec came from a revision that has failed. */
   readonly adopted: readonly ConfiguredService[];
+  /** The services that do not work, if there is no record. A rollback leaves them alone. */
+  readonly unknown: readonly string[];
   /** Whether the history lacks this state. */
   readonly needsImport: boolean;
 }
 
-/** A rollback must not bring back a rotated secret, or the version before a hotfix. Scaling and stopping are not adopted. */
-export function findBaseline(view: IndexedView, stack: string, now: Instant): Baseline {
+/** Scaling and stopping do not count as changes, because each revision stores them in `ServiceBefore`. */
+export function findBaseline(
+  view: IndexedView,
+  stack: string,
+  { now, isRollback }: { readonly now: Instant; readonly isRollback: boolean },
+): Baseline {
   const deploys = listDeploys(view, stack);
-  const success = withKeptSpecs(findFallback(deploys), deploys);
+  const last = deploys.at(-1);
+  const { record, abandoned } =
+    last === undefined ? { record: undefined, abandoned: [] } : findRecord(last, deploys, isRollback);
+  const recorded = record === undefined ? [] : listRecordedServices(record.plan);
+  const known = Map.groupBy([...recorded, ...abandoned], ({ name }) => name);
   const existing = listServices(view, stack).filter(({ spec }) => !isReservation(spec));
-  if (success === undefined) {
-    // A first deploy can time out, and converge afterwards.
-    const hasRecovered = (): boolean =>
-      deploys.at(-1)?.revision.state === "failed" &&
-      deploys.at(-1)?.plan.services.every(({ name }) => existing.some(({ spec }) => spec.Name === name)) === true &&
-      existing.every((service) => !isStopped(service.spec) && !isHeld(service) && isStable(view, service, now));
-    const needsImport = existing.length > 0 && (deploys.length === 0 || hasRecovered());
-    return { success, kept: [], adopted: existing, needsImport };
-  }
-  const { versionsByName, removed } = listRecentVersions(view, stack);
-  const adopted = existing.filter((service) => {
-    const { spec } = service;
-    if (versionsByName.get(spec.Name)?.some((entry) => isOnSpec(view, spec, getSpec(view, entry)))) return false;
-    return !isStopped(spec) && spec.Mode.Replicated?.Replicas !== 0 && evaluateHealth(view, service).kind === "running";
+  const adopted = existing.flatMap((service) => {
+    const [spec, cause] = [getServedSpec(service), getStopCause(service)];
+    const versions = known.get(spec.Name)?.map((entry) => getSpec(view, entry)) ?? [];
+    if (versions.some((version) => isOnSpec(view, spec, version))) return [];
+    // The tasks of a failed revision must first pass their monitor period.
+    const isTrusted = (last === undefined || hasSucceeded(last)) && evaluateHealth(view, service).kind === "running";
+    const isIdle = cause !== undefined || spec.Mode.Replicated?.Replicas === 0;
+    if (!isTrusted && (isIdle || !isStable(view, service, now))) return [];
+    const Mode = spec.Mode.Replicated?.Replicas === 0 ? (versions[0] ?? spec).Mode : spec.Mode;
+    return [{ ...service, spec: isIdle ? withStoppedLabel({ ...spec, Mode }, cause === "spec") : spec }];
   });
-  const changed = new Set([...removed, ...adopted.map(({ spec }) => spec.Name)]);
-  const kept = listRecordedServices(success.plan).filter(({ name }) => !changed.has(name));
-  return { success, kept, adopted, needsImport: changed.size > 0 && kept.length + adopted.length > 0 };
+  const changed = new Set([...listRecentVersions(view, stack).removed, ...adopted.map(({ spec }) => spec.Name)]);
+  const kept = recorded.filter(({ name }) => !changed.has(name));
+  const unknown =
+    record === undefined ? existing.map(({ spec }) => spec.Name).filter((name) => !changed.has(name)) : [];
+  const needsImport = adopted.length > 0 || (kept.length > 0 && kept.length < recorded.length);
+  return { record, kept, adopted, unknown, needsImport };
 }
 
-/** A service as an atomic deploy or a rollback has found it. */
-export interface PriorState {
-  readonly service: ConfiguredService;
-  /** The spec of its replicas. */
-  readonly spec: ServiceSpec;
-  /** Whether that spec is known to work. */
-  readonly works: boolean;
+/** Returns the record that the latest revision leaves, and the specs that may still run, although they are being replaced. */
+function findRecord(
+  last: Deploy,
+  deploys: readonly Deploy[],
+  isRollback: boolean,
+): { readonly record: Deploy | undefined; readonly abandoned: readonly PlannedService[] } {
+  if (hasSucceeded(last)) return { record: last, abandoned: [] };
+  const [{ revision, plan }, previous] = [last, findPrevious(last, deploys)];
+  const changes = plan.services.filter(({ effect }) => effect !== "keep");
+  const isUnfinished = revision.finishedAt === undefined;
+  const target = deploys.find((deploy) => deploy.revision.number === revision.rollbackTo && hasSucceeded(deploy));
+  // A deploy that interrupts a rollback must not return to the version that a user was leaving.
+  if (!isRollback && target !== undefined && (isUnfinished || wasBlocked(last))) {
+    const names = new Set(
+      [...changes, ...plan.steps.flatMap((step) => (step.kind === "remove" ? [step] : []))].map(({ name }) => name),
+    );
+    return {
+      record: target,
+      abandoned: (previous ? listRecordedServices(previous.plan) : []).filter(({ name }) => names.has(name)),
+    };
+  }
+  // A repeated rollback changes nothing, but the services still have the specs of its first attempt.
+  const abandoned = revision.kind === "rollback" ? plan.services : changes;
+  return { record: previous, abandoned: isUnfinished || isRollback ? abandoned : [] };
 }
 
-/**
- * A spec works if its tasks do, even if it came from a revision that has failed. The services that an unfinished
- * revision has updated are only a step on the way to that revision.
- */
-export function listPriorStates(view: IndexedView, stack: string, now: Instant): readonly PriorState[] {
-  const last = listDeploys(view, stack).at(-1);
-  const written = last === undefined || last.revision.finishedAt !== undefined ? new Set() : listWrittenNames(last);
-  const updated = last?.plan.services.filter(({ name, effect }) => written.has(name) && effect !== "keep") ?? [];
-  return listServices(view, stack)
-    .filter(({ spec }) => !isReservation(spec))
-    .map((service) => {
-      const spec = getServedSpec(service);
-      const isIntermediate = updated.some(
-        (entry) => entry.name === spec.Name && isOnSpec(view, spec, getSpec(view, entry)),
-      );
-      return { service, spec, works: !isIntermediate && isStable(view, service, now) };
-    });
+export function listBaselineSpecs(view: View, { kept, adopted }: Baseline): readonly ServiceSpec[] {
+  return [...adopted.map(({ spec }) => toRecordedSpec(view, spec)), ...kept.map((entry) => getSpec(view, entry))];
 }
 
 function isStable(view: View, service: ConfiguredService, now: Instant): boolean {
@@ -110,9 +120,7 @@ function isStable(view: View, service: ConfiguredService, now: Instant): boolean
   return health.kind === "running" && health.stableAt <= now;
 }
 
+/** Returns the spec of the service's replicas. */
 export function getServedSpec(service: ConfiguredService): ServiceSpec {
-  const { spec, previousSpec } = service;
-  if (!isHeld(service) || previousSpec === undefined) return spec;
-  const replicas = spec.Mode.Replicated?.Replicas;
-  return replicas === undefined ? previousSpec : withReplicas(previousSpec, replicas);
+  return isHeld(service) ? (service.previousSpec ?? service.spec) : service.spec;
 }

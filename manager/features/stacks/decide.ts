@@ -138,7 +138,9 @@ function failAfterServiceRollback(deploy: Deploy, service: ConfiguredService, fa
   const { Name } = service.spec;
   const wakeAt = getDeadline(deploy, []);
   const isRollingBack = service.updateStatus?.state === "rollback_started" && failure.cause !== "modified";
-  return isRollingBack && deploy.revision.isAtomic !== true && now < wakeAt
+  return isRollingBack &&
+    (deploy.revision.onFailure === "stay" || deploy.revision.previous === undefined) &&
+    now < wakeAt
     ? { kind: "wait", wakeAt, reason: `the rollback of ${Name}` }
     : toFailure(Name, failure);
 }

@@ -4,13 +4,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
-import {
-  getPlanId,
-  type PlannedService,
-  type Stack,
-  type StackPlan,
-  type StackRevision,
-} from "../../../model/stack/stack.ts";
+import { getPlanId, type PlannedService, type StackPlan, type StackRevision } from "../../../model/stack/stack.ts";
 import type { IndexedView } from "../../store/reads.ts";
 
 /* Reads a stack's revisions and services. */
@@ -40,21 +34,19 @@ export function hasSucceeded({ revision }: Deploy): boolean {
   return revision.state === "succeeded";
 }
 
-/** Returns the revision that a failed deploy returns to: the last success, unless a user was rolling that success back. */
-export function findFallback(deploys: readonly Deploy[]): Deploy | undefined {
-  const rollback = findOpenRollback(deploys);
-  const isAbandoned = rollback?.revision.state === "failed" && rollback !== deploys.at(-1) && !wasBlocked(rollback);
-  const to = isAbandoned ? undefined : rollback?.revision.rollbackTo;
-  return (
-    deploys.find((deploy) => deploy.revision.number === to && hasSucceeded(deploy)) ?? deploys.findLast(hasSucceeded)
-  );
+/** Returns the record of what was running before the revision. A version that has crashed since is skipped. */
+export function findPrevious({ revision: { previous } }: Deploy, deploys: readonly Deploy[]): Deploy | undefined {
+  if (previous === undefined) return undefined;
+  const record = deploys.findLast(({ revision }) => revision.number <= previous);
+  return record === undefined || hasSucceeded(record) ? record : findPrevious(record, deploys);
 }
 
-/** Returns the latest rollback since the last success. */
-export function findOpenRollback(deploys: readonly Deploy[]): Deploy | undefined {
-  return deploys
-    .slice(deploys.findLastIndex(hasSucceeded) + 1)
-    .findLast(({ revision }) => revision.kind === "rollback");
+/** Returns the latest record before the revision that has other specs. A rollback stands for the version that it has restored. */
+export function findPreviousVersion(deploy: Deploy, deploys: readonly Deploy[]): Deploy | undefined {
+  const restored = deploys.find(({ revision }) => revision.number === deploy.revision.rollbackTo);
+  const record = findPrevious(restored ?? deploy, deploys);
+  const isSame = record && hasSameSpecs(listRecordedServices(record.plan), listRecordedServices(deploy.plan));
+  return isSame === true ? findPreviousVersion(record, deploys) : record;
 }
 
 /** Whether the revision has failed only because nodes were down. Its specs are then as good as before. */
@@ -62,35 +54,11 @@ export function wasBlocked({ revision }: Deploy): boolean {
   return revision.failure?.DownNodes !== undefined;
 }
 
-/** Returns the target with the specs to restore, which include the services that a blocked rollback to it has kept. */
-export function withKeptSpecs(target: Deploy | undefined, deploys: readonly Deploy[]): Deploy | undefined {
-  const rollback = findOpenRollback(deploys);
-  return target && rollback?.revision.rollbackTo === target.revision.number && wasBlocked(rollback)
-    ? { ...target, plan: rollback.plan }
-    : target;
-}
-
-/** Returns the last success whose specs differ from those of the newest success. */
-export function findPreviousVersion(deploys: readonly Deploy[]): Deploy | undefined {
-  const successes = deploys.filter(hasSucceeded);
-  const current = successes.slice(-1).flatMap(({ plan }) => listRecordedServices(plan));
-  return successes.findLast(({ plan }) => !hasSameSpecs(listRecordedServices(plan), current));
-}
-
-/** Returns the revision that undoes the latest deploy. An automatic rollback has already undone it. */
-export function findRollbackTarget(view: View, { id }: Stack): Deploy | undefined {
-  const deploys = listDeploys(view, id);
-  const last = deploys.at(-1);
-  if (last === undefined || !hasSucceeded(last)) return findFallback(deploys);
-  return deploys.at(-2)?.revision.rolledBackBy === last.revision.number ? last : findPreviousVersion(deploys);
-}
-
 /** Returns the deploy that a revision's specs are based on, which is the revision itself for a deploy. */
 export function findOrigin(deploy: Deploy, deploys: readonly Deploy[]): Deploy | undefined {
-  const { kind, origin, rollbackTo } = deploy.revision;
+  const { kind, origin } = deploy.revision;
   if (kind === "deploy") return deploy;
-  // Versions before 0.4 stored no origin.
-  const earlier = deploys.find(({ revision }) => revision.number === (origin ?? rollbackTo));
+  const earlier = deploys.find(({ revision }) => revision.number === origin);
   return earlier && findOrigin(earlier, deploys);
 }
 

@@ -30,10 +30,9 @@ test("restarts only the services that differ, runs no release command, and names
       { db: "volume=shop_data:/data", web: `image=web:${tag} skein.release.command=migrate` },
       { Message: `v${tag}` },
     );
-  cluster.updateService("web", "replicas=2");
   const db = cluster.runningTasks.find(({ serviceName }) => serviceName === "shop_db");
   const { Warnings } = await cluster.admin.rollBack({ DryRun: true });
-  expect(Warnings.join("\n")).toMatch(/^.*shop_web \(replicas 2 → 1\).*\n.*release command of shop_web$/);
+  expect(Warnings.join("\n")).toMatch(/^.*release command of shop_web$/);
   expect(await rollBack()).toMatchObject({ Revision: 3, RollbackTo: 1, Warnings });
   expect([cluster.runningImages, cluster.commands]).toEqual([
     ["db:1", "web:1"],
@@ -41,8 +40,8 @@ test("restarts only the services that differ, runs no release command, and names
   ]);
   expect(cluster.runningTasks).toContain(db);
   expect(await cluster.admin.listRevisions()).toMatchObject([
-    { By: "admin", Message: "v1" },
-    { Changed: ["shop_web"], IsRollbackTarget: true },
+    { By: "admin", Message: "v1", IsRollbackTarget: true },
+    { Changed: ["shop_web"] },
     { Kind: "rollback" },
   ]);
 });
@@ -80,19 +79,20 @@ test("rejects a revision that is missing or has failed", async () => {
   await expect(rollBack({ To: 0 })).rejects.toThrow("has no revision 0");
 });
 
-test("restores a manual change with a second rollback", async () => {
+test("records a manual change before a rollback undoes it", async () => {
   for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
   cluster.updateService("web", "image=web:7");
   await cluster.wait(10);
   await rollBack({ To: 2 });
-  await rollBack();
+  await rollBack({ To: 3 });
   expect(cluster.runningImages).toEqual(["web:7"]);
 });
 
-test("requires a target when another command has shipped an image since the latest revision", async () => {
+test("undoes only the image that another command has shipped since the latest revision", async () => {
   for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
   cluster.updateService("web", "image=web:3");
-  await expect(rollBack()).rejects.toThrow(/ambiguous.*shop_web.*--to 2 shop.*--to 1 shop/s);
+  expect((await rollBack()).Notes).toEqual([expect.stringContaining("--to 1 shop")]);
+  expect(cluster.runningImages).toEqual(["web:2"]);
 });
 
 test("needs no target when a user has already restored the image of one service", async () => {
@@ -169,7 +169,7 @@ describe("permissions", () => {
 
   test("apply to the automatic rollback of a deployer's revision", async () => {
     await cluster.deploy({ web: "bind" });
-    await new StackClient(cluster.world, deployer).deploy({ web: "image=web:bad" }, { Atomic: true });
+    await new StackClient(cluster.world, deployer).deploy({ web: "image=web:bad onfail=pause" }, { Atomic: true });
     await cluster.finish();
     expect((await cluster.admin.inspect(2)).Warnings.join()).toMatch(/failed to roll back .* lacks permission/);
   });
@@ -291,7 +291,7 @@ describe("retention", () => {
     await deploySecret("good");
     for (let attempt = 0; attempt < 20; attempt += 1) await deploySecret(attempt, "bad");
     expect([cluster.states.length, [...cluster.world.state.stackSpecs()].length, cluster.secretNames.length]).toEqual([
-      10, 10, 12,
+      10, 10, 11,
     ]);
     expect(await rollBack()).toMatchObject({ RollbackTo: 1 });
     expect(await deploySecret("good")).toMatchObject({ Unchanged: true });
@@ -308,13 +308,14 @@ describe("retention", () => {
     expect(await rollBack()).toMatchObject({ RollbackTo: 1 });
   });
 
-  test("lets a user remove a leaked secret, and restores the revision only with a replacement", async () => {
-    for (const content of ["leaked", "new"]) await deploySecret(content);
+  test("lets a user remove a leaked secret, and restores the code with its successor", async () => {
+    for (const tag of ["1", "2"]) await deploySecret(tag, tag);
     const [{ id }] = cluster.world.state.secrets();
     cluster.world.mustRun({ kind: "removeSecret", id });
-    await expect(rollBack()).rejects.toThrow("secret shop_key of revision 1 was removed");
+    expect((await rollBack()).KeptDetails).toEqual(["service shop_web keeps the newer secret shop_key.2"]);
+    expect(cluster.runningImages).toEqual(["web:1"]);
     cluster.world.mustRun({ kind: "createSecret", spec: cluster.admin.toFile("shop_key", "new") });
-    expect((await rollBack()).Warnings.join()).toContain("uses its new content");
+    expect((await rollBack({ Exact: true })).Warnings.join()).toContain("uses its new content");
   });
 
   test("keeps the pushed image of a pruned service", async () => {

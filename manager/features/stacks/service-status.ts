@@ -115,7 +115,11 @@ function createRevisionFinder(view: View, deploy: Deploy): RevisionFinder {
   // A revision that only lists a service among its others has not deployed that service.
   const candidates = Map.groupBy(
     [({ services }: StackPlan) => services, listRecordedServices].flatMap((list) =>
-      ranked.flatMap(({ plan, revision: { number } }) => list(plan).map((entry) => ({ entry, number }))),
+      ranked.flatMap((each) => {
+        const written = hasSucceeded(each) ? undefined : listWrittenNames(each);
+        const entries = list(each.plan).filter(({ name }) => written?.has(name) !== false);
+        return entries.map((entry) => ({ entry, number: each.revision.number }));
+      }),
     ),
     ({ entry }) => entry.name,
   );

@@ -4,6 +4,7 @@ import type { RowMigration } from "./migration.ts";
 import { nameserverMigration } from "./nameservers.ts";
 import { nodeMigration } from "./node.ts";
 import { serviceMigration } from "./service.ts";
+import { stackMigration } from "./stack.ts";
 import { taskMigration } from "./task.ts";
 
 /** Each migration receives the result of the previous migration. */
@@ -13,6 +14,7 @@ const migrations: readonly RowMigration[] = [
   taskMigration,
   serviceMigration,
   nameserverMigration,
+  stackMigration,
 ];
 
 /** Converts a row of format 1 to today's type. Logs, snapshots and cluster backups all pass through this function. */

@@ -41,8 +41,6 @@ class StackSimulation {
   readonly #successes = new Set<number>();
   /** The latest revision that has replaced the database's task. */
   #changedData = 0;
-  /** For each atomic deploy, the versions of the services when it was requested. */
-  readonly #prior = new Map<number, Expectation>();
 
   constructor({ reached = new Set(), ...options }: SimulationOptions) {
     this.#reached = reached;
@@ -62,7 +60,13 @@ class StackSimulation {
     if (subject !== "stack") return await this.cluster.take(line);
     const client = new StackClient(this.cluster.world, user === "ci" ? deployer : undefined);
     if (verb === "rollback") {
-      await this.#request((DryRun) => client.rollBack({ DryRun, ...(version !== "" && { To: Number(version) }) }));
+      await this.#request(async (DryRun) => {
+        const response = await client.rollBack({ DryRun, ...(version !== "" && { To: Number(version) }) });
+        const loss = response.Confirmations?.[0];
+        assertInvariant(loss === undefined || !this.#isDatabaseRunning(), `the rollback has a loss: ${loss}`);
+        if (response.KeptDetails !== undefined) this.#reached.add("rollback with kept settings");
+        return response;
+      });
       return;
     }
     const file = createFile(user, version, flags);
@@ -72,11 +76,9 @@ class StackSimulation {
       Secrets: [client.toFile("shop_key", version)],
     };
     const number = await this.#request(async (DryRun) => {
-      const prior = this.#listVersions();
       const response = await client.deploy(file, { ...options, DryRun });
       const { Revision, Changes } = response;
       if (Revision === undefined) return response;
-      if (!this.#prior.has(Revision)) this.#prior.set(Revision, prior);
       if (Changes.some(({ Name, Effect }) => Name === "shop_db" && Effect === "restart")) this.#changedData = Revision;
       return response;
     });
@@ -94,6 +96,12 @@ class StackSimulation {
     const last = await this.#settle();
     assertInvariant(Unchanged || last?.state === "succeeded", `the last success was not restored: ${last?.error}`);
     this.#checkRunning(To);
+  }
+
+  #isDatabaseRunning(): boolean {
+    const db = this.#state.serviceByName("shop_db");
+    const tasks = db === undefined ? [] : this.#state.tasksOfService(db.id);
+    return tasks.some((task) => isRunning(task) && task.specVersion === db?.specVersion && task.restart === undefined);
   }
 
   async #settle(): Promise<StackRevision | undefined> {
@@ -151,13 +159,11 @@ class StackSimulation {
     this.#reached.add(`${kind} ${state}`);
     if (rolledBackBy !== undefined) this.#reached.add("atomic rollback");
     const restored = this.#expected.get(rollbackTo);
-    // An automatic rollback may also return to the versions from just before the failed deploy.
-    const prior = this.#prior.get(number);
-    if (rolledBackBy !== undefined && prior !== undefined) this.#prior.set(rolledBackBy, prior);
+    // A rollback returns the image, and may keep a newer secret.
     if (restored !== undefined)
       this.#expected.set(
         number,
-        new Map([...restored].map(([name, all]) => [name, [...all, ...(prior?.get(name) ?? [])]])),
+        new Map([...restored].map(([name, all]) => [name, all.map((each) => `${each.split(" ")[0]} `)])),
       );
     if (state !== "succeeded") this.#successes.delete(number);
     else if (!this.#successes.has(number)) {
@@ -167,14 +173,12 @@ class StackSimulation {
     }
   }
 
-  /** An import gives each remaining service either its last successful version, or its current version. */
+  /** An import gives each remaining service either a version that has succeeded, or its current version. */
   #expectImport(number: number): void {
-    const entries = [...(this.#expected.get(Math.max(...this.#successes)) ?? [])].flatMap(([name, versions]) => {
-      const service = this.#state.serviceByName(name);
-      return service
-        ? [[name, [...versions, this.#getVersion(getRequestedService(service).spec.TaskTemplate)]] as const]
-        : [];
-    });
+    const successes = [...this.#successes].map((each) => this.#expected.get(each));
+    const entries = [...this.#listVersions()]
+      .filter(([name]) => name !== "shop_db" && successes.at(-1)?.has(name) === true)
+      .map(([name, versions]) => [name, [...versions, ...successes.flatMap((each) => each?.get(name) ?? [])]] as const);
     this.#expected.set(number, new Map(entries));
   }
 
@@ -198,7 +202,10 @@ class StackSimulation {
       const service = this.#state.serviceByName(name);
       const tasks = service ? this.#state.tasksOfService(service.id).filter(isRunning).filter(isReplica) : [];
       assertInvariant(
-        tasks.length > 0 && tasks.every(({ spec }) => versions.includes(this.#getVersion(spec))),
+        tasks.length > 0 &&
+          tasks.every(({ spec }) =>
+            versions.some((each) => `${this.#getVersion(spec)} `.startsWith(`${each.trim()} `)),
+          ),
         `revision ${number} has succeeded, but ${name} does not run ${versions.join(" or ")}`,
       );
     }

@@ -17,6 +17,7 @@ const situations = [
   "deploy superseded",
   "rollback succeeded",
   "atomic rollback",
+  "rollback with kept settings",
   "status 403",
 ];
 

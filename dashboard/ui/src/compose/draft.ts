@@ -40,7 +40,7 @@ export const emptyDraft: Draft = {
   files: new Map(),
   shouldPrune: false,
   shouldPull: true,
-  isAtomic: false,
+  isAtomic: true,
   message: "",
   registry: "",
   username: "",
@@ -95,7 +95,7 @@ export function readDraft(
     );
   }
   const options = {
-    atomic: draft.isAtomic,
+    atomic: draft.isAtomic ? undefined : false,
     message: draft.message,
     prune: draft.shouldPrune,
     "resolve-image": draft.shouldPull ? "always" : "changed",
@@ -173,7 +173,7 @@ export function formatDeployCommand(
 ): string {
   const flags = {
     "--dry-run": isDryRun,
-    "--atomic": isAtomic,
+    "--atomic=false": !isAtomic,
     [`--message ${quoteShellArgument(message)}`]: message !== "",
     "--prune": shouldPrune,
     "--resolve-image changed": !shouldPull,

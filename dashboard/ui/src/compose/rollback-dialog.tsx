@@ -22,13 +22,12 @@ interface Preview extends RollbackPreview {
   readonly notes: readonly string[];
 }
 
-async function loadPreview(stack: string, to: number, keep: readonly string[], signal: AbortSignal): Promise<Preview> {
+async function loadPreview(stack: string, to: number, isExact: boolean, signal: AbortSignal): Promise<Preview> {
   const lines: string[] = [];
   const context = createBrowserContext((text) => lines.push(text.trim()), signal);
-  const preview = await previewRollback(context, { stack, to, keep, options: {} });
+  const preview = await previewRollback(context, { stack, to, isExact, options: {} });
   const isNote = (line: string): boolean => line.startsWith("note: ");
-  // The checkboxes replace the note about --keep.
-  const notes = lines.filter((line) => isNote(line) && !line.includes(" --keep "));
+  const notes = lines.filter(isNote);
   return { ...preview, warnings: lines.filter((line) => !isNote(line)), notes };
 }
 
@@ -36,55 +35,54 @@ async function loadPreview(stack: string, to: number, keep: readonly string[], s
 export function RollbackDialog({ stack, to, onClose }: RollbackDialogProps): ReactNode {
   const [preview, setPreview] = useState<Preview>();
   const [error, setError] = useState("");
-  const [keep, setKeep] = useState<readonly string[]>([]);
+  const [isExact, setExact] = useState(false);
   useEffect(() => {
     const controller = new AbortController();
-    loadPreview(stack, to, keep, controller.signal).then(
+    loadPreview(stack, to, isExact, controller.signal).then(
       setPreview,
       (reason: unknown) => controller.signal.aborted || setError(getErrorMessage(reason)),
     );
     return () => controller.abort();
-  }, [stack, to, keep]);
+  }, [stack, to, isExact]);
   const submit = async (signal: AbortSignal): Promise<void> => {
     const context = createBrowserContext(undefined, signal);
-    const current = await loadPreview(stack, to, keep, signal);
+    const current = await loadPreview(stack, to, isExact, signal);
     setPreview(current);
     // A note can contain a measurement, which changes although the stack does not.
     if (JSON.stringify({ ...current, notes: [] }) !== JSON.stringify({ ...preview, notes: [] }))
       throw new Error("The stack has changed since this plan was created. Review the updated plan.");
-    const request: StackRollbackRequest = { To: to, Keep: keep };
+    const request: StackRollbackRequest = { To: to, Exact: isExact };
     await postRevision(context, stack, "rollback", request);
   };
   return (
     <ActionDialog
       label="Roll back"
       title={`Roll back ${stack} to revision ${to}`}
-      description="Restores the revision's services, images, files and secrets. Only services that differ are restarted."
-      command={formatCommand(`stack rollback --to ${to}`, ...keep.flatMap((name) => ["--keep", name]), stack)}
+      description="Restores the revision's code, and keeps the current data and protection. Only services that differ are restarted."
+      command={formatCommand(`stack rollback --to ${to}`, isExact && "--yes", stack)}
       size="wide"
       isSubmitDisabled={preview === undefined}
       run={submit}
       onClose={onClose}
     >
       {preview?.warnings.map((warning) => (
-        <p
-          key={warning}
-          className={preview.confirmations.some((text) => warning.endsWith(text)) ? "error" : "error warning"}
-        >
+        <p key={warning} className="error warning">
           {warning}
         </p>
       ))}
-      {[...new Set([...keep, ...(preview?.atRisk ?? [])])].sort().map((name) => (
+      {preview?.kept.map((line) => (
+        <p key={line}>{line}</p>
+      ))}
+      {(isExact || (preview?.kept.length ?? 0) > 0) && (
         <CheckboxField
-          key={name}
-          label={`Keep ${name} on its current version`}
-          value={keep.includes(name)}
-          set={(isKept) => {
+          label="Also restore the older volumes, database images, secrets, access restrictions and backups"
+          value={isExact}
+          set={(value) => {
             setPreview(undefined);
-            setKeep(isKept ? [...keep, name] : keep.filter((other) => other !== name));
+            setExact(value);
           }}
         />
-      ))}
+      )}
       {preview?.notes.map((note) => (
         <p key={note} className="soft">
           {note}

@@ -32,7 +32,8 @@ import { isRevisionStep, type ServiceCheck } from "../../feature.ts";
  */
 export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck): readonly string[] {
   const { service, isRollback } = check;
-  if (isRollback === true && service !== undefined) requireSafeRollback(draft, service, spec);
+  if (isRollback === true && check.isDeploy !== true && service !== undefined)
+    requireSafeRollback(draft, service, spec);
   const accessWarnings =
     service === undefined || isRevisionStep(check) ? [] : listAccessWarnings(draft, service, spec, check);
   if (getServiceSettings(spec).routes.length === 0) return accessWarnings;

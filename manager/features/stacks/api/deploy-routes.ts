@@ -85,7 +85,7 @@ function* toDeployCommand(
   request: DeployDocument,
   bodies: readonly Uint8Array[],
 ): Pausable<Command & { kind: "deployStack" }> {
-  const [{ id: stack }, { Keep, StackNames = [], Prune, Atomic = false }] = [options, request];
+  const [{ id: stack }, { Keep, StackNames = [], Prune, Atomic }] = [options, request];
   const parts: ParsedContent[] = [];
   for (const body of bodies) parts.push(yield* parseContent(readDocument(contentSchema, yield* parseJson(body))));
   const content = yield* joinContent(stack, [...parts, yield* parseContent(request)]);
@@ -99,7 +99,7 @@ function* toDeployCommand(
     networks: content.Networks,
     secrets: content.Secrets,
     configs: content.Configs,
-    isAtomic: Atomic,
+    ...(Atomic !== undefined && { isAtomic: Atomic }),
     ...(request.Preview && { preview: request.Preview }),
     ...(dnsNames && { dnsNames }),
     ...(Prune === true && { pruneExcept: getPruneExceptions(content, Keep) }),
@@ -136,12 +136,13 @@ function toRequestedService(
 }
 
 async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
-  const { To: to, Keep: keep, ...request } = readDocument(rollbackSchema, readJson(call));
+  const { To: to, Keep: keep, Exact: isExact = false, ...request } = readDocument(rollbackSchema, readJson(call));
   return await submit(manager, call, {
     kind: "rollBackStack",
     ...parseOptions(call, request),
     ...(to !== undefined && { to }),
     ...(keep && { keep }),
+    isExact,
   });
 }
 

@@ -11,8 +11,9 @@ import { createNameRedactor } from "../../../authz/rbac/redact-names.ts";
 import { redactSpec } from "../../../authz/rbac/redact-values.ts";
 import { getVisibleAuthor } from "../../../authz/rbac/visible-view.ts";
 import { evaluateHealth } from "../../../plan/rollout/health.ts";
+import { findDefaultTarget } from "../control/rollback-target.ts";
 import { decideStep } from "../decide.ts";
-import { type Deploy, findOrigin, findRollbackTarget, getSpec, listDeploys, listRecordedServices } from "../history.ts";
+import { type Deploy, findOrigin, getSpec, listDeploys, listRecordedServices } from "../history.ts";
 import { listKeptServices } from "../kept-services.ts";
 import { findRecovery } from "../recovery.ts";
 import { listRunningServices } from "../running-revisions.ts";
@@ -45,8 +46,9 @@ function readHistory(manager: ManagerBackend, call: Call): History {
     redactor ??= createNameRedactor(caller, view);
     return redactor(text);
   };
-  const rollbackTarget = stack && findRollbackTarget(view, stack)?.revision.number;
   const deploys = stack === undefined ? [] : listDeploys(view, stack.id);
+  const target = findDefaultTarget(view, deploys)?.revision;
+  const rollbackTarget = target?.rollbackTo ?? target?.number;
   return { view, caller, deploys, rollbackTarget, running: listRunningServices(view, deploys), redact };
 }
 
@@ -81,6 +83,7 @@ function inspectRevision(manager: ManagerBackend, call: Call): ApiResponse {
     ...(decision?.kind === "wait" && decision.reason !== undefined && { WaitingFor: decision.reason }),
     ...(revision.failure && { Failure: revision.failure }),
     ...(recovery && { Recovery: recovery }),
+    ...(plan.response.KeptDetails && { KeptDetails: plan.response.KeptDetails.map(redact) }),
     Services: describeServices(deploy, input).map((status) =>
       status.Message === undefined ? status : { ...status, Message: redact(status.Message) },
     ),
@@ -123,7 +126,7 @@ function summarize(deploy: Deploy, history: History): StackRevisionSummary {
     FinishedAt: formatOptionalRfc3339(revision.finishedAt),
     By: revision.by && getVisibleAuthor(caller, revision.by),
     Message: revision.message,
-    Atomic: revision.isAtomic === true,
+    Atomic: revision.onFailure !== "stay",
     Changed: listChangedNames(deploy),
     Error: revision.error && redact(revision.error),
     RollbackTo: revision.rollbackTo,

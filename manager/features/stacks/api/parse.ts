@@ -79,7 +79,7 @@ export const deploySchema = objectSchema<DeployDocument>(
     ...contentFields,
     ...optionFields,
     Parts: names,
-    Atomic: flag,
+    Atomic: keepZero(flag),
     Prune: flag,
     Keep: objectSchema<NonNullable<StackDeployRequest["Keep"]>>(
       { Services: names, Networks: names, Secrets: names, Configs: names },
@@ -92,7 +92,7 @@ export const deploySchema = objectSchema<DeployDocument>(
 );
 
 export const rollbackSchema = objectSchema<StackRollbackRequest>(
-  { ...optionFields, To: keepZero(count), Keep: names },
+  { ...optionFields, To: keepZero(count), Keep: names, Exact: flag },
   { defaults: {} },
 );
 

@@ -13,10 +13,9 @@ import {
 import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { countJsonBytes, EntrySize } from "../../../store/entry-size.ts";
-import { findBaseline, listPriorStates } from "../baseline.ts";
+import { type Baseline, findBaseline } from "../baseline.ts";
 import {
   type Deploy,
-  findFallback,
   findLastSuccess,
   findOrigin,
   getDeploy,
@@ -47,23 +46,16 @@ interface Candidate {
   readonly proposal: Proposal;
   readonly checked: CheckResult;
   readonly contents: PlanContents;
+  readonly baseline: Baseline;
   readonly imported: PlanContents | undefined;
   readonly newSpecs: readonly StackSpec[];
   readonly response: StackDeployResponse;
 }
 
-/** Checks a deploy or rollback, and stores it as the stack's next revision. */
-export function* admit(draft: Draft, proposal: Proposal, actor: Actor): Pausable<Admission> {
-  const store = yield* checkAdmission(draft, proposal, actor);
-  return yield* store(draft, actor);
-}
+export type Store = (draft: Draft, actor: Actor) => Pausable<Admission>;
 
 /** Does not write to `view`. Returns the function that stores the revision. A dry run differs only in that it stores nothing. */
-export function* checkAdmission(
-  view: Draft,
-  proposal: Proposal,
-  checker: Actor,
-): Pausable<(draft: Draft, actor: Actor) => Pausable<Admission>> {
+export function* checkAdmission(view: Draft, proposal: Proposal, checker: Actor): Pausable<Store> {
   const { id: stack, isDryRun, isAutomatic } = proposal;
   const candidate = yield* prepare(view, proposal, checker);
   const isIdle = findUnfinishedRevision(view.stack(stack)) === undefined;
@@ -101,18 +93,23 @@ function* prepare(draft: Draft, proposal: Proposal, actor: Actor): Pausable<Cand
   const { id: stack, rollbackTo } = proposal;
   const checked = yield* checkProposal(draft, proposal, actor);
   const recorder = new PlanRecorder(checked.objects, stack, actor.context);
-  const baseline = proposal.isAutomatic === true ? undefined : findBaseline(draft, stack, actor.context.now);
-  const imported = baseline?.needsImport === true ? yield* recorder.recordImport(baseline) : undefined;
-  const needsPrior = proposal.isAtomic === true || rollbackTo !== undefined;
-  const prior = needsPrior && recorder.recordPrior(listPriorStates(draft, stack, actor.context.now));
-  const contents = { ...(yield* recorder.recordRevision(checked, imported)), ...(prior && { prior }) };
+  const baseline = findBaseline(draft, stack, { now: actor.context.now, isRollback: rollbackTo !== undefined });
+  // The failed deploy has already recorded the state that its rollback restores.
+  const imported =
+    baseline.needsImport && proposal.isAutomatic !== true ? yield* recorder.recordImport(baseline) : undefined;
+  const running = imported?.services ?? (baseline.record ? listRecordedServices(baseline.record.plan) : []);
+  const contents = yield* recorder.recordRevision(checked, running);
+  const { keptDetails = [], isIncomplete } = proposal;
+  const keepsAll = keptDetails.length > 0 && checked.changes.every(({ Effect }) => Effect === "keep");
   const response = {
     Unchanged: false,
     ...(rollbackTo !== undefined && { RollbackTo: rollbackTo }),
     Changes: checked.changes,
     ...checked.report,
+    ...(keptDetails.length > 0 && { KeptDetails: keptDetails }),
+    ...((isIncomplete === true || keepsAll) && { IsIncomplete: true as const }),
   };
-  return { proposal, checked, contents, imported, newSpecs: recorder.newSpecs, response };
+  return { proposal, checked, contents, baseline, imported, newSpecs: recorder.newSpecs, response };
 }
 
 function hasHistory(draft: Draft, stack: string): boolean {
@@ -123,6 +120,7 @@ function hasHistory(draft: Draft, stack: string): boolean {
 function isDeployed(draft: Draft, { proposal, checked, contents, imported }: Candidate, { context }: Actor): boolean {
   if (checked.changes.some(({ Effect }) => Effect !== "keep")) return false;
   const success = findLastSuccess(draft, proposal.id);
+  if (imported !== undefined && success?.revision !== draft.stack(proposal.id)?.revisions.at(-1)) return false;
   if (success === undefined && hasHistory(draft, proposal.id)) return false;
   const recorded = imported?.services ?? (success && listRecordedServices(success.plan));
   const recordedIds = new Set(recorded?.map(({ specId }) => specId));
@@ -169,8 +167,13 @@ function isSameDeploy(deploy: Deploy, { proposal, checked, contents }: Candidate
     plan.timeoutMs === proposal.timeoutMs &&
     plan.grantId === proposal.grantId &&
     revision.rollbackTo === proposal.rollbackTo &&
-    (revision.isAtomic === true) === (proposal.isAtomic === true)
+    revision.onFailure === getFailurePolicy(proposal)
   );
+}
+
+function getFailurePolicy({ isAtomic, rollbackTo }: Proposal): StackRevision["onFailure"] {
+  if (rollbackTo !== undefined || isAtomic === false) return "stay";
+  return isAtomic === true ? "rollback" : "default";
 }
 
 /**
@@ -228,28 +231,22 @@ function ensureStack(draft: Draft, id: string, { context }: Actor): void {
 }
 
 function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackDeployResponse {
-  const {
-    id: stack,
-    message,
-    isAtomic,
-    rollbackTo,
-    requestKey,
-    dnsNames,
-    pruneExcept,
-    timeoutMs,
-    grantId,
-  } = candidate.proposal;
+  const { id: stack, message, rollbackTo, requestKey, dnsNames, pruneExcept, timeoutMs, grantId } = candidate.proposal;
   const [{ now }, { by, ...permissions }] = [actor.context, actor.author];
   ensureStack(draft, stack, actor);
   for (const row of candidate.newSpecs) draft.put("stackSpec", row);
-  const { imported } = candidate;
+  const {
+    imported,
+    baseline: { record },
+  } = candidate;
   const number = (draft.stack(stack)?.revisions.at(-1)?.number ?? 0) + (imported === undefined ? 1 : 2);
   const deploys = listDeploys(draft, stack);
   const target = deploys.find(({ revision }) => revision.number === rollbackTo);
   const unfinished = findUnfinishedRevision(draft.stack(stack));
   if (unfinished !== undefined)
     putRevision(draft, stack, { ...unfinished, state: "superseded", supersededBy: number, finishedAt: now });
-  if (imported !== undefined) storeImport(draft, { stack, number: number - 1 }, imported, actor);
+  if (imported !== undefined) storeImport(draft, { stack, number: number - 1, record }, imported, actor);
+  const previous = imported === undefined ? record?.revision.number : number - 1;
   const response = { ...candidate.response, Revision: number, ...(unfinished && { Supersedes: unfinished.number }) };
   draft.put("stackPlan", {
     id: getPlanId(stack, number),
@@ -273,7 +270,8 @@ function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackD
     stepAt: now,
     ...(by !== undefined && { by }),
     ...(message !== undefined && { message }),
-    ...(isAtomic === true && { isAtomic }),
+    onFailure: getFailurePolicy(candidate.proposal),
+    ...(previous !== undefined && { previous }),
     ...(requestKey !== undefined && { requestKeys: [requestKey] }),
   });
   trimHistory(draft, stack);
@@ -295,28 +293,22 @@ function listImportedChanges({ services }: PlanContents, base: Deploy | undefine
     .map((Name) => ({ Kind: "service", Name, Effect: after?.has(Name) === true ? "change" : "remove", Details: [] }));
 }
 
-/** The first import is a rollback target only if its specs are known to work. Later imports adopt no other specs. */
 function storeImport(
   draft: Draft,
-  { stack, number }: { readonly stack: string; readonly number: number },
+  { stack, number, record: base }: { readonly stack: string; readonly number: number } & Pick<Baseline, "record">,
   contents: PlanContents,
   { context: { now } }: Actor,
 ): void {
-  const unchecked = hasHistory(draft, stack) ? [] : listServices(draft, stack);
-  const broken = unchecked.find((service) => evaluateHealth(draft, service).kind !== "running");
-  const result: Pick<StackRevision, "state" | "error"> =
-    broken === undefined
-      ? { state: "succeeded" }
-      : { state: "failed", error: `service ${broken.spec.Name} had not converged` };
   const deploys = listDeploys(draft, stack);
-  const base = findFallback(deploys);
   const response = { Unchanged: true, Changes: listImportedChanges(contents, base), Warnings: [] };
   draft.put("stackPlan", { id: getPlanId(stack, number), meta: newMeta(now), ...contents, response });
   const times = { createdAt: now, finishedAt: now, stepAt: now };
   putRevision(draft, stack, {
     number,
     kind: "import",
-    ...result,
+    state: "succeeded",
+    onFailure: "stay",
+    ...(base && { previous: base.revision.number }),
     ...getOriginField(base, deploys),
     ...times,
     step: contents.steps.length,

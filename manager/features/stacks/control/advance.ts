@@ -143,7 +143,7 @@ export function* endRevision(
     state,
     finishedAt: context.now,
     ...(error !== undefined && {
-      error: (deploy.revision.isAtomic ? withoutRetryHint(error) : error).slice(0, errorLengthMax),
+      error: (deploy.revision.onFailure === "stay" ? error : withoutRetryHint(error)).slice(0, errorLengthMax),
     }),
     ...(failure && { failure }),
   };

@@ -1,7 +1,6 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { omit } from "../../../../base/collections.ts";
 import { asId } from "../../../../base/id.ts";
-import { formatRollbackCommand } from "../../../../base/kept-services.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { dependsOnLabel } from "../../../../model/labels/stack.ts";
@@ -41,14 +40,13 @@ export interface Proposal extends DeployRequest {
   /** The names of the services to remove. */
   readonly pruned: readonly string[];
   readonly rollbackTo?: number;
-  /** The services that a manual rollback keeps, and the further services that the user may want to keep. */
-  readonly keep?: readonly string[];
-  readonly atRisk?: readonly string[];
+  /** See `StackDeployResponse`. */
+  readonly keptDetails?: readonly string[];
+  readonly isIncomplete?: boolean;
   /** Set for the rollback of an atomic deploy, which the history records even if the services have rolled back on their own. */
   readonly isAutomatic?: boolean;
-  /** See `StackDeployResponse`. Unlike there, `warnings` does not include these. */
+  /** See `StackDeployResponse`. Unlike there, `warnings` does not include the notes. */
   readonly notes?: readonly string[];
-  readonly confirmations?: readonly string[];
 }
 
 export interface CheckedService {
@@ -68,7 +66,7 @@ export interface CheckResult extends Pick<DeployOrder, "steps" | "laterReleases"
   /** The services that are neither deployed nor removed. */
   readonly others: readonly ConfiguredService[];
   readonly changes: readonly StackObjectChange[];
-  readonly report: Pick<StackDeployResponse, "Warnings" | "Notes" | "Confirmations" | "Losses" | "AtRisk">;
+  readonly report: Pick<StackDeployResponse, "Warnings" | "Notes" | "Confirmations" | "Losses">;
 }
 
 /** The revision stores its warnings, and has to fit into one Raft entry. */
@@ -118,19 +116,14 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
     rollbackTo === undefined ? others.map(({ spec }) => spec.Name).filter((name) => !inactive.has(name)) : [];
   yield* rejectRenamedWriters(draft, specs, others);
   requireAuthServices(outcome, specs);
-  // No user can resolve a conflict during an automatic rollback, which therefore only warns.
-  if (proposal.isAutomatic !== true) yield* rejectRouteConflicts(transition, unlisted);
-  const { losses, unaccepted } = yield* gateDeploy(transition, rollbackTo === undefined ? proposal : {});
+  // A rollback is never refused, so it only warns about a conflict.
+  if (rollbackTo === undefined) yield* rejectRouteConflicts(transition, unlisted);
+  const { losses, unaccepted } = yield* gateDeploy(transition, proposal);
   const final = yield* listWarnings(transition, { unlisted, losses }, actor.context);
   notes.unshift(...final.notes);
   notes.push(...(yield* listCostNotes(transition, rollbackTo !== undefined, actor.context)));
   notes.push(...(yield* listUrlCountNotes(transition)));
-  const confirmations = [...(proposal.confirmations ?? []), ...losses.map(({ Message }) => Message)];
-  const atRisk = losses.length === 0 ? [] : (proposal.atRisk ?? []);
-  if (rollbackTo !== undefined && atRisk.length > 0) {
-    const command = formatRollbackCommand(stack, rollbackTo, [...(proposal.keep ?? []), ...atRisk]);
-    notes.push(`to roll back everything but ${atRisk.join(", ")}, run: ${command}`);
-  }
+  const confirmations = [...losses.map(({ Message }) => Message)];
 
   const allWarnings = [...new Set([...final.warnings, ...warnings, ...files.warnings])];
   const services = yield* mapPausably(requested, (service) => describeService(draft, outcome, service, proposal));
@@ -162,7 +155,6 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
       ...(notes.length > 0 && { Notes: notes }),
       ...(confirmations.length > 0 && { Confirmations: confirmations }),
       ...(unaccepted.length > 0 && { Losses: unaccepted }),
-      ...(atRisk.length > 0 && { AtRisk: atRisk }),
     },
   };
 }

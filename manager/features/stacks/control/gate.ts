@@ -14,13 +14,16 @@ interface GateResult {
 /** Checks a whole deploy, so that it is refused before its first step. Any service of the file may have the label. */
 export function* gateDeploy(
   transition: Transition,
-  command: Pick<CommandEnvelope, "by" | "accept"> & { readonly isDryRun?: boolean },
+  command: Pick<CommandEnvelope, "by" | "accept"> & { readonly isDryRun?: boolean; readonly rollbackTo?: number },
 ): Pausable<GateResult> {
   const isPreview = transition.before.stack(transition.stack)?.preview !== undefined;
   // A preview's data is disposable, but its URLs are public.
   const losses = (yield* listLosses(transition)).filter(
     ({ Kind }) => !isPreview || Kind === "access" || Kind === "variable",
   );
+  // A rollback is never refused, and environment variables are part of the code that it returns.
+  if (command.rollbackTo !== undefined)
+    return { losses: losses.filter(({ Kind }) => Kind !== "variable"), unaccepted: [] };
   const labels = transition.services.flatMap(({ after }) => (after === undefined ? [] : [after.spec.Labels]));
   const acceptance = { command, holder: "service", labels } as const;
   if (command.isDryRun !== true) passGate(losses, acceptance);

@@ -16,21 +16,22 @@ import { isSame } from "../../../../model/service/spec-equality.ts";
 import type {
   OtherService,
   PlannedService,
-  PriorService,
+  ServiceBefore,
   StackPlan,
   StackSpec,
 } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
+import { evaluateReplicas } from "../../../plan/rollout/health.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { getNetworks } from "../../../store/index.ts";
-import type { Baseline, PriorState } from "../baseline.ts";
-import { findLastSuccess, listDeploys, listRecordedServices } from "../history.ts";
+import { type Baseline, getServedSpec } from "../baseline.ts";
+import { listDeploys } from "../history.ts";
 import { toRecordedSpec } from "../recorded-spec.ts";
 import type { CheckedService, CheckResult } from "./check.ts";
 
 export type PlanContents = Pick<
   StackPlan,
-  "services" | "others" | "reservations" | "steps" | "networks" | "registryAuths" | "prior"
+  "services" | "others" | "reservations" | "steps" | "networks" | "registryAuths"
 >;
 
 /** Builds the contents of revisions, and collects the specs that no stored revision has yet. */
@@ -50,8 +51,8 @@ export class PlanRecorder {
   }
 
   /** Records a state that no revision has produced, so that the next deploy can be rolled back to that state. */
-  *recordImport({ success, kept, adopted }: Baseline): Pausable<PlanContents> {
-    const { registryAuths: keptAuths = [], networks: keptNetworks = [] } = success?.plan ?? {};
+  *recordImport({ record, kept, adopted, unknown }: Baseline): Pausable<PlanContents> {
+    const { registryAuths: keptAuths = [], networks: keptNetworks = [] } = record?.plan ?? {};
     // The indexes of the kept services stay valid.
     const registryAuths = [...new Set([...keptAuths, ...listAuths(adopted)])];
     const recorded = yield* mapPausably(
@@ -66,19 +67,28 @@ export class PlanRecorder {
     const services = [...kept.map((entry) => ({ ...entry, effect: "keep" as const })), ...recorded];
     const networks = new Map([...keptNetworks, ...this.#listNetworks(adopted)].map((spec) => [spec.Name, spec]));
     const steps = services.map(({ name }) => ({ kind: "write", name }) as const);
-    return { services, others: [], reservations: [], steps, networks: [...networks.values()], registryAuths };
+    const names = new Set(services.map(({ name }) => name));
+    const others = [
+      ...unknown.map((name) => ({ name })),
+      ...(record?.plan.others ?? []).filter((other) => !("specId" in other)),
+    ];
+    return {
+      services,
+      others: others.filter(({ name }) => !names.has(name)),
+      reservations: [],
+      steps,
+      networks: [...networks.values()],
+      registryAuths,
+    };
   }
 
-  *recordRevision(checked: CheckResult, imported: PlanContents | undefined): Pausable<PlanContents> {
+  *recordRevision(checked: CheckResult, running: readonly PlannedService[]): Pausable<PlanContents> {
     const ownedNames = new Set(
       listDeploys(this.#view, this.#stack)
         .flatMap(({ plan }) => [...plan.services, ...plan.others])
         .flatMap(({ name, isOwned }) => (isOwned ? [name] : [])),
     );
-    const success = findLastSuccess(this.#view, this.#stack)?.plan;
-    const known = new Map(
-      (imported?.services ?? (success && listRecordedServices(success)))?.map((each) => [each.name, each]),
-    );
+    const known = new Map(running.map((each) => [each.name, each]));
     const registryAuths = listAuths(checked.services.map(({ requested }) => requested));
     return {
       services: yield* mapPausably(checked.services, (service) => {
@@ -101,14 +111,6 @@ export class PlanRecorder {
     };
   }
 
-  recordPrior(states: readonly PriorState[]): readonly PriorService[] {
-    return states.map(({ service: { composeFile }, spec, works }) => ({
-      ...this.recordSpec(spec),
-      ...(composeFile && { extensionLabels: composeFile.extensionLabels }),
-      works,
-    }));
-  }
-
   #recordService({ requested, before, after, change }: CheckedService, auths: readonly string[]): PlannedService {
     const { dependsOn, extensionLabels, registryAuth, spec } = requested;
     // A rollback can leave a service stopped, which is not part of the revision.
@@ -120,7 +122,7 @@ export class PlanRecorder {
       dependsOn,
       ...(registryAuth !== undefined && { auth: auths.indexOf(registryAuth) }),
       ...(extensionLabels && { extensionLabels }),
-      ...(before && { before: getHighestNumbers(before) }),
+      ...(before && { before: describeBefore(this.#view, before) }),
     };
   }
 
@@ -154,10 +156,14 @@ function listAuths(services: readonly { readonly registryAuth?: string }[]): rea
   return [...new Set(services.flatMap(({ registryAuth }) => registryAuth ?? []))];
 }
 
-function getHighestNumbers(service: ConfiguredService): NonNullable<PlannedService["before"]> {
-  const revisions = listRevisions(service);
+function describeBefore(view: Draft, service: ConfiguredService): ServiceBefore {
+  const [revisions, health] = [listRevisions(service), evaluateReplicas(view, service)];
+  const replicas = getServedSpec(service).Mode.Replicated?.Replicas;
+  const works = health.kind === "running" && health.isOnDownNode !== true;
   return {
     id: service.id,
+    state: isStopped(service.spec) ? "stopped" : works ? "working" : "broken",
+    ...(replicas !== undefined && { replicas }),
     revision: getMaximum(revisions.map(({ number }) => number)),
     specVersion: getMaximum([service.previousSpecVersion ?? 0, ...revisions.map(({ specVersion }) => specVersion)]),
   };

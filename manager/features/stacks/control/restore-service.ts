@@ -47,7 +47,7 @@ export function restoreService(
     return { warnings: stop === undefined ? [] : [stop] };
   }
   // Routes may move between services, which the order of the steps makes safe.
-  const warnings = checkWithFeatures(draft, spec, { service, context, isDeploy: true });
+  const warnings = checkWithFeatures(draft, spec, { service, context, isDeploy: true, isRollback: true });
   const needsAuth = registryAuth !== undefined && !isSameRegistry(service.spec, spec);
   const { jobIteration = 0, jobLastExecution = now } = service;
   const restored = {

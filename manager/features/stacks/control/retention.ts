@@ -17,15 +17,13 @@ import { countJsonBytes } from "../../../store/entry-size.ts";
 import { referenceKey } from "../../../store/index.ts";
 import {
   type Deploy,
-  findFallback,
-  findOpenRollback,
   findOrigin,
+  findPrevious,
   findPreviousVersion,
   getSpec,
   hasSucceeded,
   listDeploys,
   listRecordedServices,
-  wasBlocked,
 } from "../history.ts";
 import { listFileUses, listMountedFiles } from "./files.ts";
 import { type Actor, attempt, executeAs } from "./request.ts";
@@ -50,12 +48,13 @@ export function putRevision(draft: Draft, stack: string, revision: StackRevision
  */
 export function trimHistory(draft: Draft, stack: string): void {
   const deploys = listDeploys(draft, stack);
+  const [last, success] = [deploys.at(-1), deploys.findLast(hasSucceeded)];
   const required = [
-    deploys.at(-1),
-    deploys.findLast(hasSucceeded),
-    findPreviousVersion(deploys),
-    findFallback(deploys),
-    [findOpenRollback(deploys)].find((rollback) => rollback && wasBlocked(rollback)),
+    last,
+    success,
+    last && findPrevious(last, deploys),
+    success && findPreviousVersion(success, deploys),
+    deploys.find(({ revision }) => revision.number === last?.revision.rollbackTo),
   ];
   let kept = deploys;
   while (kept.length > revisionsMax || countHistoryBytes(draft, kept) > historyBytesMax) {
@@ -75,11 +74,7 @@ function countHistoryBytes(draft: Draft, deploys: readonly Deploy[]): number {
 }
 
 function listSpecIds(deploys: readonly Deploy[]): ReadonlySet<string> {
-  const entries = deploys.flatMap(({ plan }) => [
-    ...listRecordedServices(plan),
-    ...plan.reservations,
-    ...(plan.prior ?? []),
-  ]);
+  const entries = deploys.flatMap(({ plan }) => [...listRecordedServices(plan), ...plan.reservations]);
   return new Set(entries.map(({ specId }) => specId));
 }
 

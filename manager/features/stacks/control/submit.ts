@@ -13,7 +13,7 @@ import type { Proposal } from "./check.ts";
 import { openPreview } from "./preview.ts";
 import { type Actor, type DeployRequest, executeAs, toActor } from "./request.ts";
 import { putRevision } from "./retention.ts";
-import { proposeRollback } from "./rollback.ts";
+import { checkRollback } from "./rollback.ts";
 
 type RevisionCommand = Command & { kind: "deployStack" | "rollBackStack" };
 
@@ -37,8 +37,9 @@ export function* prepareRevision(
   const sender = toActor(command, checkContext);
   const deploy = command.kind === "deployStack" ? openPreview(opened, command, sender) : undefined;
   const checker = deploy?.actor ?? sender;
-  const proposal = deploy ? proposeDeploy(opened, deploy.request) : yield* proposeRollback(opened, command, checker);
-  const store = yield* checkAdmission(opened, proposal, checker);
+  const { proposal, store } = yield* deploy
+    ? checkDeploy(opened, deploy.request, checker)
+    : checkRollback(opened, command, checker);
   if (command.isDryRun === true) {
     const { response } = yield* store(opened, checker);
     return { warnings: response.Warnings, stack: response, hasMore: false };
@@ -71,12 +72,13 @@ function tagImages(draft: Draft, { id: stack, services }: Proposal, actor: Actor
   }
 }
 
-function proposeDeploy(draft: Draft, request: DeployRequest): Proposal {
+function* checkDeploy(draft: Draft, request: DeployRequest, actor: Actor): ReturnType<typeof checkRollback> {
   const { id, services, pruneExcept } = request;
   const keptNames = new Set([...services.map(({ spec }) => spec.Name), ...(pruneExcept?.Services ?? [])]);
   const orphans = listServices(draft, id).filter(({ spec }) => !keptNames.has(spec.Name) && !isReservation(spec));
   const pruned = pruneExcept === undefined ? [] : orphans.map(({ spec }) => spec.Name);
-  return { ...request, pruned };
+  const proposal = { ...request, pruned };
+  return { proposal, store: yield* checkAdmission(draft, proposal, actor) };
 }
 
 /** After a restore, the remaining steps may already have run, including their release commands. */

@@ -58,9 +58,10 @@ export class StackClient {
     this.#stack = stack;
   }
 
+  /** Unlike the API, leaves a failed deploy in place unless the test sets `Atomic`, which may be undefined. */
   deploy(file: StackFile, options: StackDeployRequest = {}): Promise<StackDeployResponse> {
     const Networks = [{ ...networkSpec(`${this.#stack}_default`, []), Labels: { [stackLabel]: this.#stack } }];
-    return this.send("deploy", { Services: this.toServices(file), Networks, ...options });
+    return this.send("deploy", { Services: this.toServices(file), Networks, Atomic: false, ...options });
   }
 
   rollBack(options: StackRollbackRequest = {}): Promise<StackDeployResponse> {

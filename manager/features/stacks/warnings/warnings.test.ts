@@ -55,8 +55,8 @@ describe("manual change", () => {
 
   test("gets advice that also works for a rollback, which reads no file", async () => {
     for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
-    cluster.updateService("web", "replicas=3");
-    expect((await rollBack()).Warnings).toEqual([expect.stringMatching(/replicas 3 → 1.*repeat it afterwards/)]);
+    cluster.updateService("web", "env=A=1");
+    expect((await rollBack()).Warnings).toContainEqual(expect.stringMatching(/env A.*repeat it afterwards/));
   });
 
   test("is only a note if it is a count, and nothing if it is a stop", async () => {
@@ -211,15 +211,6 @@ describe("history", () => {
     expect(await cluster.admin.listRevisions()).toMatchObject([
       { Running: ["shop_web"] },
       { Changed: ["shop_api"], Running: [] },
-    ]);
-  });
-
-  test("makes a rollback ask before it restores a version that was rolled back", async () => {
-    for (const tag of [1, 2]) await deployTag(tag);
-    const responses = [await rollBack(), await rollBack()];
-    expect(responses.map(({ RollbackTo, Confirmations }) => [RollbackTo, Confirmations])).toEqual([
-      [1, undefined],
-      [2, [expect.stringContaining("revision 2, which revision 3 has rolled back")]],
     ]);
   });
 

@@ -1,8 +1,7 @@
-import { complete, flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
+import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import type { Loss } from "../../../../model/cluster/loss.ts";
 import { getLimitWarnings } from "../../../../model/service/unsupported-limits.ts";
 import type { Context } from "../../../control/context.ts";
-import { listLosses } from "../../../control/gate/losses.ts";
 import type { ServiceTransition } from "../../../control/gate/transition.ts";
 import { checkWithFeatures } from "../../../control/service/service.ts";
 import { createDraft } from "../../../store/draft.ts";
@@ -10,12 +9,6 @@ import { listLeftServices } from "./left-services.ts";
 import { listOverwrittenChanges } from "./manual-changes.ts";
 import { listLostSettings } from "./settings.ts";
 import type { Transition } from "./transition.ts";
-
-export interface TransitionWarnings {
-  readonly warnings: readonly string[];
-  /** The warnings that a user on a terminal must confirm. */
-  readonly confirmations: readonly string[];
-}
 
 /**
  * Returns the warnings of a deploy, a rollback or their dry run. They depend only on the two states, so they never
@@ -61,12 +54,6 @@ export function listCostNotes(
           (feature) => feature.listMeasuredCosts?.(transition.after, after.spec, after.id, context.now) ?? [],
         ),
   );
-}
-
-/** Returns the warnings about a switched or unmounted volume, an older image on newer data, and a lost majority. */
-export function listDataWarnings(transition: Transition): TransitionWarnings {
-  const warnings = complete(listLosses(transition)).flatMap(({ Kind, Message }) => (Kind === "access" ? [] : Message));
-  return { warnings, confirmations: warnings };
 }
 
 /** Runs the checks of `service update` as if this service were the last one that the revision writes. */
