@@ -1,4 +1,5 @@
 import { getErrorMessage } from "../../base/error.ts";
+import { fetchOutbound } from "../../base/io/outbound-fetch.ts";
 import { getField } from "../../base/json.ts";
 import { loginPath } from "../../client/authorization.ts";
 import { CliError } from "../../client/error.ts";
@@ -27,7 +28,7 @@ export async function findIdToken(context: Context, pinnedAudience: string | und
   try {
     const url = new URL(ACTIONS_ID_TOKEN_REQUEST_URL);
     url.searchParams.set("audience", Audience);
-    const response = await fetch(url, {
+    const response = await fetchOutbound(url.href, {
       headers: { authorization: `Bearer ${ACTIONS_ID_TOKEN_REQUEST_TOKEN}` },
       signal: AbortSignal.any([signal, AbortSignal.timeout(30_000)]),
     });

@@ -2,7 +2,7 @@ import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import { toHex } from "../../base/bytes.ts";
 import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
-import type { Cluster, DerivedToken } from "../../model/cluster/cluster.ts";
+import { type Cluster, type DerivedToken, getParentTokens } from "../../model/cluster/cluster.ts";
 import type { Role } from "../../model/node/node.ts";
 
 /** A parsed join token: the digest of the root certificate to trust, and the secret that permits joining. */
@@ -37,7 +37,7 @@ export function deriveJoinToken(parent: string, id: string): string {
  */
 export function findDerivedToken(token: string, cluster: Cluster, now: Instant): DerivedToken | undefined {
   const found = cluster.derivedTokens?.find(({ id, role }) =>
-    isEqualConstantTime(token.trim(), deriveJoinToken(cluster.joinTokens[role], id)),
+    isEqualConstantTime(token.trim(), deriveJoinToken(getParentTokens(cluster)[role], id)),
   );
   if (found?.expiresAt === undefined || now < found.expiresAt) return found;
   const reason = `the join token expired at ${new Date(found.expiresAt).toISOString()}: create a new token with \`skein swarm join-token\``;

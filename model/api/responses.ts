@@ -475,6 +475,8 @@ export interface Grant {
   readonly Claims?: Readonly<Record<string, string>>;
   readonly CreatedAt: string;
   readonly ExpiresAt?: string;
+  /** Set if the grant expires when it is not used. Accurate to a day. */
+  readonly LastUsedAt?: string;
   /** Whether the grant has expired according to the managers' clock. */
   readonly Expired?: true;
 }

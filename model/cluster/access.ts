@@ -2,7 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { GrantId } from "../../base/id.ts";
 import { getPreviewScope } from "../../base/preview.ts";
 import type { Meta } from "./meta.ts";
-import type { ClaimRule } from "./oidc.ts";
+import { type ClaimRule, getSessionUser } from "./oidc.ts";
 
 /** Ordered from least to most privileged. Each role includes the permissions of the roles before it. */
 export const accessRoles = ["view", "deploy", "admin"] as const;
@@ -45,7 +45,13 @@ export interface Grant extends Permissions {
   readonly credential: { readonly kind: "key" | "token" | "oidc"; readonly digest: string };
   readonly oidc?: ClaimRule;
   /** Set if this row is a session: a short-lived copy of a grant, with the name and credential of one user. */
-  readonly session?: { readonly grantId: GrantId };
+  readonly session?: {
+    readonly grantId: GrantId;
+    /** The user's email addresses in lowercase, whether or not they are verified. They serve only to end the session. */
+    readonly addresses?: readonly string[];
+  };
+  /** Set if the grant expires when it is not used. Updated once a day. */
+  readonly lastUsedAt?: Instant;
   readonly expiresAt?: Instant;
   /** The latest grants that this grant has replaced without a loss of permissions. Their unfinished deploys continue. */
   readonly renewedIds?: readonly GrantId[];
@@ -56,6 +62,31 @@ export interface SessionRequest extends Pick<Grant, "name" | "credential"> {
   readonly grantId: GrantId;
   /** The `sub` claim, which identifies the user at the issuer. */
   readonly subject: string;
+  readonly addresses?: readonly string[];
+}
+
+const dayMs = 86_400_000;
+export const unusedGrantDays = 90;
+
+/** A certificate or token without an expiry time ends when it has not been used for a long time. */
+export function expiresWhenUnused({ credential, expiresAt }: Pick<Grant, "credential" | "expiresAt">): boolean {
+  return credential.kind !== "oidc" && expiresAt === undefined;
+}
+
+export function getExpiry({ expiresAt, lastUsedAt }: Grant): Instant | undefined {
+  return expiresAt ?? (lastUsedAt === undefined ? undefined : lastUsedAt + unusedGrantDays * dayMs);
+}
+
+/** Whether a request with this grant must update `lastUsedAt`. */
+export function isUseUnrecorded({ lastUsedAt }: Grant, now: Instant): boolean {
+  return lastUsedAt !== undefined && now - lastUsedAt >= dayMs;
+}
+
+/** Whether the session belongs to this user name or email address. */
+export function isSessionOf({ name, session }: Grant, user: string): boolean {
+  if (session === undefined) return false;
+  const [own, address] = [getSessionUser(name), user.toLowerCase()];
+  return own === user || own.toLowerCase().startsWith(`${address}#`) || session.addresses?.includes(address) === true;
 }
 
 export function hasRequiredRole(role: AccessRole, required: AccessRole): boolean {

@@ -27,6 +27,8 @@ export interface Cluster {
    */
   readonly rootMoveMs?: number;
   readonly joinTokens: { readonly worker: string; readonly manager: string };
+  /** The tokens from which other secrets are derived. Absent until the removal of a node replaces `joinTokens`. */
+  readonly parentTokens?: Cluster["joinTokens"];
   /** Signs volume marks. Read this field through `getMarkKey`. */
   readonly markKey?: string;
   readonly derivedTokens?: readonly DerivedToken[];
@@ -74,8 +76,7 @@ export interface Cluster {
 
 /**
  * The settings of a join token that assigns node labels or has an expiry time. The token itself is not stored. It is
- * derived from `id` and the cluster's join token for the role, so rotating the cluster's token also revokes the derived
- * token.
+ * derived from its random `id` and the parent token for the role, so `join-token --rotate` also revokes the derived token.
  */
 export interface DerivedToken {
   readonly id: string;
@@ -84,6 +85,10 @@ export interface DerivedToken {
   /** Set if the token expires. */
   readonly createdAt?: Instant;
   readonly expiresAt?: Instant;
+}
+
+export function getParentTokens({ parentTokens, joinTokens }: Cluster): Cluster["joinTokens"] {
+  return parentTokens ?? joinTokens;
 }
 
 /** A root CA certificate and key in PEM format. The key is empty if it is held by an external CA. */

@@ -183,6 +183,7 @@ export type CoreCommand =
   | { readonly kind: "setOidcProvider"; readonly provider?: OidcProvider }
   | { readonly kind: "startSession"; readonly session: SessionRequest }
   | { readonly kind: "endSession"; readonly id: GrantId }
+  | { readonly kind: "recordGrantUse"; readonly id: GrantId }
   /** Adds a rejected command and the reason for the rejection to the audit log. Changes nothing else. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
   | { readonly kind: "noteRefusedRequests"; readonly requests: readonly DeniedRequest[] }

@@ -36,8 +36,9 @@ export function matchesClaims({ claims: required }: ClaimRule, claims: Claims): 
 
 /** Returns the claim's values as strings. A name with dots can select a nested claim. */
 export function getClaimValues(claims: Claims, name: string): readonly string[] {
-  // Many providers let users enter any address. Some providers send the flag as a string.
-  if (name === "email" && claims["email_verified"] !== true && claims["email_verified"] !== "true") return [];
+  // Many providers let users enter any address. Some providers send the flag as a string, and Entra ID has its own flag.
+  const isVerified = [claims["email_verified"], claims["xms_edov"]].some((flag) => flag === true || flag === "true");
+  if (name === "email" && !isVerified) return [];
   const value = Object.hasOwn(claims, name) ? claims[name] : name.split(".").reduce<unknown>(getField, claims);
   return [value]
     .flat()
@@ -53,6 +54,13 @@ export function getUserName(claims: Claims, isPipeline: boolean): string {
   // Users can often choose their login, which must not look like another user's verified address.
   const name = read("email") ?? (login?.includes("@") ? `${login.slice(0, 60)}#${subject}` : login) ?? subject;
   return name.replace(/[^\p{L}\p{N}_.+@#:|[\]-]/gu, "_").slice(0, 120);
+}
+
+/** Includes unverified addresses, because Entra ID and authentik verify none, and ending too many sessions is harmless. */
+export function listUserAddresses(claims: Claims): readonly string[] {
+  const values = ["email", "preferred_username", "upn", "user_email"].map((name) => claims[name]);
+  const addresses = values.filter((value) => typeof value === "string").filter((value) => value.includes("@"));
+  return [...new Set(addresses.map((address) => address.slice(0, 254).toLowerCase()))];
 }
 
 /** The colon cannot occur in the name of a grant, so a user cannot take the name of another credential. */

@@ -6,7 +6,7 @@ import { SkeinError } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits, times } from "../../base/limit.ts";
 import type { NodeBackend } from "../../manager/api/backend.ts";
-import type { Caller, Grant } from "../../model/cluster/access.ts";
+import { type Caller, type Grant, getExpiry, isUseUnrecorded, unusedGrantDays } from "../../model/cluster/access.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { rejectBrowserRequests, requireLocalHostHeader } from "./browser-guard.ts";
 import { verifyClientCertificate } from "./client-certificate.ts";
@@ -20,6 +20,8 @@ export interface ApiAuthenticatorOptions {
   /** Clients with a certificate signed by one of these CAs get the admin role. */
   readonly authorities: readonly X509Certificate[];
   readonly clock: Clock;
+  /** Asks the leader to update the grant's `lastUsedAt`. Must not throw. */
+  readonly recordUse: (grant: Grant) => void;
 }
 
 /** The authentication state of a connection, including its most recent caller. */
@@ -120,7 +122,9 @@ export class ApiAuthenticator {
     if (!this.#options.node.hasLeader) this.#epoch += 1;
     const isGrantCached =
       session !== undefined && session.epoch === this.#epoch && isSameCredential(credential, session.credential);
-    return isGrantCached && !this.#isExpired(session.grant) ? session.caller : this.#lookUpGrant(socket, credential);
+    const isCurrent =
+      isGrantCached && !this.#isExpired(session.grant) && !isUseUnrecorded(session.grant, this.#options.clock.now());
+    return isCurrent ? session.caller : this.#lookUpGrant(socket, credential);
   }
 
   /** Waits until this manager has applied all committed Raft entries, and then looks up the grant. */
@@ -133,11 +137,14 @@ export class ApiAuthenticator {
       const hint = hasSignIn ? `${loginHint}, or ${grantHint}` : grantHint;
       throw unauthenticatedError(`the ${describeCredential(credential)} is invalid or has been revoked`, hint);
     }
-    const { id, name, role, stacks, privileged, expiresAt } = grant;
+    const { id, name, role, stacks, privileged } = grant;
     if (this.#isExpired(grant)) {
       const hint = grant.session === undefined ? grantHint : loginHint;
-      throw unauthenticatedError(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`, hint);
+      const time = new Date(getExpiry(grant) ?? 0).toISOString();
+      const cause = grant.expiresAt === undefined ? `, after ${unusedGrantDays} days without use` : "";
+      throw unauthenticatedError(`access for ${name} expired at ${time}${cause}`, hint);
     }
+    if (isUseUnrecorded(grant, this.#options.clock.now())) this.#options.recordUse(grant);
     const openConnectionCount = [...this.#sessions.values()].filter((other) => other.grant.id === id).length;
     if (openConnectionCount >= limits.connectionsPerCallerMax && !this.#sessions.has(socket)) {
       throw new SkeinError("BUSY", { queue: `the connection list for ${name}`, limit: String(openConnectionCount) });
@@ -202,8 +209,9 @@ export class ApiAuthenticator {
   #closeRevokedSessions(): void {
     if (this.#sessions.size === 0) return;
     const rows = [...(this.#options.node.appliedRows()?.grants() ?? [])];
-    const versions = new Map(rows.map(({ id, meta }) => [id, meta.version]));
-    const isValid = (grant: Grant): boolean => versions.get(grant.id) === grant.meta.version && !this.#isExpired(grant);
+    // A grant that replaces another grant has a new ID.
+    const validIds = new Set(rows.filter((grant) => !this.#isExpired(grant)).map(({ id }) => id));
+    const isValid = ({ id }: Grant): boolean => validIds.has(id);
     for (const [socket, { grants }] of this.#sessions) if (![...grants.values()].every(isValid)) this.#close(socket);
   }
 
@@ -217,7 +225,8 @@ export class ApiAuthenticator {
     } else socket.destroy();
   }
 
-  #isExpired({ expiresAt }: Grant): boolean {
+  #isExpired(grant: Grant): boolean {
+    const expiresAt = getExpiry(grant);
     return expiresAt !== undefined && expiresAt <= this.#options.clock.now();
   }
 }

@@ -3,9 +3,11 @@ import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { Api } from "../../manager/api/api.ts";
 import type { CertificateSource } from "../../manager/api/http/tls-server.ts";
+import type { Grant } from "../../model/cluster/access.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { Logger } from "../log.ts";
 import { ApiAuthenticator, type ApiAuthenticatorOptions } from "./authenticator.ts";
+import { callLeader } from "./call-leader.ts";
 import { formatHostUrl, isWildcard, type TcpHost } from "./hosts.ts";
 import { createLoginRoutes } from "./login/routes.ts";
 import type { TlsFiles } from "./remote-settings.ts";
@@ -29,7 +31,12 @@ export async function serveRemoteApi(options: RemoteApiOptions): Promise<void> {
   const authorities = tls?.clientCa === undefined ? [] : await readCertificates(tls.clientCa);
   const certificate = tls && (await createCertificateSource(tls, options));
   const mountDashboard = hasDashboard ? await loadDashboard() : undefined;
-  const authenticator = new ApiAuthenticator({ node, authorities, clock });
+  // The grant's next request repeats a failed call.
+  const recordUse = ({ id, name }: Grant): void =>
+    void callLeader(api.cluster, "POST", `/skein/v1/grant-uses/${id}`, { name }, {}).catch((error: unknown) =>
+      log.warn("failed to record the use of a grant", { name, error: getErrorMessage(error) }),
+    );
+  const authenticator = new ApiAuthenticator({ node, authorities, clock, recordUse });
   const readState = (): Promise<View> => authenticator.readCurrentState();
   const mountLogin = createLoginRoutes({ readState, cluster: api.cluster, clock, log });
   for (const host of hosts) {

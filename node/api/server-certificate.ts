@@ -12,6 +12,7 @@ import { splitNames, unavailableReasons } from "../../manager/io/rpc/api-relay.t
 import type { Credentials } from "../../manager/io/rpc/trust.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getSigningRoot } from "../../model/cluster/root-ca.ts";
+import { getPublicAddresses } from "../../model/http/public-address.ts";
 import type { IssuedServerCertificate, MemoryCredentials } from "../autolock/memory-credentials.ts";
 import type { Logger } from "../log.ts";
 import { type ApiRelayTarget, openApiRelay } from "./relay-client.ts";
@@ -117,11 +118,13 @@ export class ApiCertificate {
     const { node, names, listInterfaces = networkInterfaces } = this.#options;
     await node.waitUntilSettled();
     const { credentials } = node;
-    const { nodeAddress = "", clusterId } = node.state();
+    const { nodeAddress = "", clusterId, nodeId } = node.state();
     let subject: ServerNames = { names: [], addresses: [] };
     try {
       const addresses = Object.values(await listInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
-      subject = listServerNames(addresses, [nodeAddress, ...names]);
+      // Behind 1:1 NAT, the public address is on no interface.
+      const row = nodeId === undefined ? undefined : node.appliedRows()?.node(nodeId);
+      subject = listServerNames(addresses, [nodeAddress, ...names, ...(row ? getPublicAddresses(row) : [])]);
       const cluster = node.appliedRows()?.cluster();
       if (cluster !== undefined && credentials !== undefined) {
         return { subject, certificate: await this.#getSwarmCertificate(cluster, subject, credentials) };

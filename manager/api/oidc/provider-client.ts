@@ -1,7 +1,8 @@
-import { createRemoteJWKSet, decodeJwt, errors, type JWTVerifyGetKey, jwtVerify } from "jose";
+import { createRemoteJWKSet, customFetch, decodeJwt, errors, type JWTVerifyGetKey, jwtVerify } from "jose";
 import * as openid from "openid-client";
 import type { Clock } from "../../../base/clock.ts";
 import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
+import { fetchOutbound } from "../../../base/io/outbound-fetch.ts";
 import type { AuthorizationResponse } from "../../../model/api/login.ts";
 import type { Claims, OidcProvider } from "../../../model/cluster/oidc.ts";
 import { isSecureUrl } from "../../../model/parse/claim-rule.ts";
@@ -75,6 +76,7 @@ export class ProviderClient {
     const client = { [openid.clockTolerance]: clockToleranceSeconds };
     const config = new openid.Configuration(metadata, clientId, client, selectClientAuth(provider, metadata));
     config.timeout = timeoutSeconds;
+    config[openid.customFetch] = fetchOutbound;
     if (issuer.startsWith("http:")) openid.allowInsecureRequests(config);
     try {
       const tokens = await openid.authorizationCodeGrant(config, new URL(response.URL), {
@@ -96,7 +98,11 @@ export class ProviderClient {
     const cached = this.#issuers.get(issuer);
     if (cached !== undefined && this.#clock.monotonic() < cached.validUntil) return cached.loading;
     const loading = discover(issuer).then((metadata) => {
-      const options = { cooldownDuration: refetchDelayMs, timeoutDuration: timeoutSeconds * 1_000 };
+      const options = {
+        cooldownDuration: refetchDelayMs,
+        timeoutDuration: timeoutSeconds * 1_000,
+        [customFetch]: fetchOutbound,
+      };
       return { metadata, getKey: createRemoteJWKSet(new URL(requireEndpoint(metadata, "jwks_uri")), options) };
     });
     const entry = { loading, validUntil: this.#clock.monotonic() + metadataLifetimeMs };
@@ -143,7 +149,11 @@ async function discover(issuer: string): Promise<openid.ServerMetadata> {
   const url = new URL(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
   const execute = url.protocol === "http:" ? [openid.allowInsecureRequests] : [];
   const config = await openid
-    .discovery(url, "skein", undefined, undefined, { execute, timeout: timeoutSeconds })
+    .discovery(url, "skein", undefined, undefined, {
+      execute,
+      timeout: timeoutSeconds,
+      [openid.customFetch]: fetchOutbound,
+    })
     .catch((error: unknown) => {
       throw providerError(`failed to read ${url.href}: ${describeError(error)}`);
     });
@@ -176,9 +186,10 @@ function selectClientAuth({ clientSecret }: OidcProvider, metadata: openid.Serve
 
 /** The ID token takes precedence. An address and its `email_verified` flag must come from the same source. */
 function mergeClaims(token: Claims, userInfo: Claims): Claims {
-  const hasOwnEmail = "email" in token && ("email_verified" in token || token["email"] !== userInfo["email"]);
-  const { email, email_verified } = hasOwnEmail ? token : userInfo;
-  return { ...userInfo, ...token, email, email_verified };
+  const hasOwnEmail =
+    "email" in token && ("email_verified" in token || "xms_edov" in token || token["email"] !== userInfo["email"]);
+  const { email, email_verified, xms_edov } = hasOwnEmail ? token : userInfo;
+  return { ...userInfo, ...token, email, email_verified, xms_edov };
 }
 
 function toLoginError(issuer: string, error: unknown): SkeinError {

@@ -15,17 +15,19 @@ import type { Task } from "../../../model/task/task.ts";
  */
 
 /** Removes the keys and join tokens from the cluster object, because these secrets give root access to every node. */
-export const withoutUnlockKeys = memoize(({ unlockKeys: _, markKey: __, ...cluster }: Cluster): Cluster => {
-  const { certificate } = cluster.rootCa;
-  const { LogDriver } = cluster.spec.TaskDefaults;
-  const TaskDefaults = LogDriver === undefined ? {} : { LogDriver: redactDriver(LogDriver) };
-  return {
-    ...withoutEncryptionSecret(cluster),
-    spec: { ...cluster.spec, TaskDefaults },
-    rootCa: { certificate, key: "" },
-    joinTokens: { worker: "", manager: "" },
-  };
-});
+export const withoutUnlockKeys = memoize(
+  ({ unlockKeys: _, markKey: __, parentTokens: ___, ...cluster }: Cluster): Cluster => {
+    const { certificate } = cluster.rootCa;
+    const { LogDriver } = cluster.spec.TaskDefaults;
+    const TaskDefaults = LogDriver === undefined ? {} : { LogDriver: redactDriver(LogDriver) };
+    return {
+      ...withoutEncryptionSecret(cluster),
+      spec: { ...cluster.spec, TaskDefaults },
+      rootCa: { certificate, key: "" },
+      joinTokens: { worker: "", manager: "" },
+    };
+  },
+);
 
 /** Redacts a service's commands, and the values of its environment variables and driver options. Their names are kept. */
 export const redactService = memoize((service: Service): Service => {

@@ -34,7 +34,7 @@ export function finishRotation(
   draft: Draft,
   { certificate, joinTokens }: Command & { kind: "finishRoot" },
 ): CommandResult {
-  const { nextRoot, ...cluster } = getCluster(draft);
+  const { nextRoot, parentTokens: _, ...cluster } = getCluster(draft);
   if (nextRoot?.certificate !== certificate) return done;
   const { crossSigned, ...rootCa } = nextRoot;
   const retiredRoot = { certificate: cluster.rootCa.certificate, successor: crossSigned };

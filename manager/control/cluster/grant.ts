@@ -1,15 +1,21 @@
 import { invalid } from "../../../base/error.ts";
 import type { GrantId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
-import { type Grant, includesPermissions } from "../../../model/cluster/access.ts";
+import {
+  expiresWhenUnused,
+  type Grant,
+  getExpiry,
+  includesPermissions,
+  isSessionOf,
+  isUseUnrecorded,
+} from "../../../model/cluster/access.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { getSessionUser } from "../../../model/cluster/oidc.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
-import { listPipelineWarnings } from "./pipeline-warnings.ts";
+import { listPipelineWarnings, rejectUnreviewedCode } from "./pipeline-grant.ts";
 import { endSessions } from "./session.ts";
 
 /** How long an expired grant is still listed. */
@@ -21,9 +27,12 @@ const renewedIdsMax = 20;
  * grants that expired long ago.
  */
 export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, context: Context): CommandResult {
-  for (const { id, expiresAt } of [...draft.grants()])
+  rejectUnreviewedCode(grant);
+  for (const old of [...draft.grants()]) {
+    const expiresAt = getExpiry(old);
     if (expiresAt !== undefined && getDeletionTime(draft.cluster(), expiresAt + expiredRetentionMs) <= context.now)
-      draft.drop("grant", id);
+      draft.drop("grant", old.id);
+  }
   const grants = [...draft.grants()];
   const existing = grants.find(({ name }) => name === grant.name);
   if (existing === undefined && grants.filter(({ session }) => session === undefined).length >= limits.grantsMax)
@@ -42,7 +51,8 @@ export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, contex
   const id = context.mint<"grant">();
   const isRenewal = existing !== undefined && includesPermissions(grant, existing);
   const renewal = isRenewal && { renewedIds: [...(existing.renewedIds ?? []), existing.id].slice(-renewedIdsMax) };
-  draft.put("grant", { ...grant, ...renewal, id, meta: newMeta(context.now) });
+  const use = expiresWhenUnused(grant) && { lastUsedAt: context.now };
+  draft.put("grant", { ...grant, ...renewal, ...use, id, meta: newMeta(context.now) });
   return {
     id,
     warnings: [...(existing === undefined ? [] : [formatReplacedWarning(existing)]), ...listPipelineWarnings(grant)],
@@ -55,8 +65,15 @@ export function removeGrant(draft: Draft, id: GrantId, user?: string): CommandRe
   draft.drop("grant", id);
   endSessions(
     draft,
-    ({ name, session }) => session?.grantId === id || name === removed.name || getSessionUser(name) === user,
+    (other) =>
+      other.session?.grantId === id || other.name === removed.name || (user !== undefined && isSessionOf(other, user)),
   );
+  return done;
+}
+
+export function recordGrantUse(draft: Draft, id: GrantId, { now }: Context): CommandResult {
+  const grant = draft.get("grant", id);
+  if (grant !== undefined && isUseUnrecorded(grant, now)) draft.put("grant", { ...grant, lastUsedAt: now });
   return done;
 }
 

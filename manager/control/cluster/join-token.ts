@@ -1,12 +1,13 @@
 import { invalid } from "../../../base/error.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
-import type { Cluster } from "../../../model/cluster/cluster.ts";
+import { type Cluster, getParentTokens } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getCluster } from "../check.ts";
 import type { Context } from "../context.ts";
 
 const maxTokens = 100;
+const roles = ["worker", "manager"] as const;
 
 /**
  * Stores the settings of a join token that was derived from one of the cluster's main tokens. Also deletes the settings
@@ -36,6 +37,24 @@ export function addDerivedToken(
  * rotation.
  */
 export function withoutRevokedTokens(cluster: Cluster, before: Cluster["joinTokens"]): Cluster {
-  const derivedTokens = cluster.derivedTokens?.filter(({ role }) => cluster.joinTokens[role] === before[role]);
-  return derivedTokens === undefined ? cluster : { ...cluster, derivedTokens };
+  const rotated = Object.fromEntries(
+    roles.flatMap((role) => (cluster.joinTokens[role] === before[role] ? [] : [[role, cluster.joinTokens[role]]])),
+  );
+  const { derivedTokens, parentTokens } = cluster;
+  return {
+    ...cluster,
+    ...(parentTokens && { parentTokens: { ...parentTokens, ...rotated } }),
+    ...(derivedTokens && { derivedTokens: derivedTokens.filter(({ role }) => !(role in rotated)) }),
+  };
+}
+
+/**
+ * Replaces the standard tokens, which a removed host may have in its shell history. Tokens for automation stay valid, and
+ * their secret IDs keep that host from deriving them. A random ID has the same format as the secret of a token.
+ */
+export function withNewJoinTokens(cluster: Cluster, { mint }: Context): Cluster {
+  const replaceSecret = (token: string): string => token.slice(0, token.lastIndexOf("-") + 1) + mint<"cluster">();
+  const { worker, manager } = cluster.joinTokens;
+  const joinTokens = { worker: replaceSecret(worker), manager: replaceSecret(manager) };
+  return { ...cluster, joinTokens, parentTokens: getParentTokens(cluster) };
 }

@@ -22,6 +22,7 @@ import { done, getCluster, listHostNetworks, listSubnets, requireCurrentVersion,
 import { type Context, keepsQuorum } from "../context.ts";
 import { requireEncryption } from "../network/encryption.ts";
 import { withTlsInfo } from "./ca-rotation.ts";
+import { withNewJoinTokens } from "./join-token.ts";
 
 /**
  * Creates the stored node when a joining node gets its certificate. Updates the stored node instead if the node repeats
@@ -82,7 +83,7 @@ export function removeNode(draft: Draft, command: Command & { kind: "removeNode"
   const cluster = getCluster(draft);
   const until = getLatestCertificateExpiry(cluster, context.now) + blocklistGraceMs;
   const current = cluster.removedNodes.filter((removed) => getDeletionTime(cluster, removed.until) > context.now);
-  draft.put("cluster", { ...cluster, removedNodes: [...current, { id: node.id, until }] });
+  draft.put("cluster", { ...withNewJoinTokens(cluster, context), removedNodes: [...current, { id: node.id, until }] });
   draft.drop("node", node.id);
   return done;
 }

@@ -14,7 +14,7 @@ const sessionsPerUserMax = 50;
 
 /** Stores a session as a short-lived copy of its grant, which managers then authenticate like any other grant. */
 export function startSession(draft: Draft, request: SessionRequest, context: Context): CommandResult {
-  const { grantId, name, credential } = request;
+  const { grantId, name, credential, addresses = [] } = request;
   const { now } = context;
   const grant = draft.get("grant", grantId);
   const provider = draft.cluster()?.oidc;
@@ -33,7 +33,15 @@ export function startSession(draft: Draft, request: SessionRequest, context: Con
   const id = context.mint<"grant">();
   const expiresAt = Math.min(now + lifetimeMs, grant.expiresAt ?? Number.POSITIVE_INFINITY);
   const permissions = omit(grant, ["oidc", "renewedIds"]);
-  draft.put("grant", { ...permissions, id, meta: newMeta(now), name, credential, expiresAt, session: { grantId } });
+  draft.put("grant", {
+    ...permissions,
+    id,
+    meta: newMeta(now),
+    name,
+    credential,
+    expiresAt,
+    session: { grantId, addresses },
+  });
   return { id, warnings: [] };
 }
 

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { GrantId } from "../../../base/id.ts";
-import { getSessionUser } from "../../../model/cluster/oidc.ts";
+import { isSessionOf } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseGrantRequest } from "../../../model/parse/grant-request.ts";
 import { streamBackup } from "../../api/cluster-backup/routes.ts";
@@ -123,8 +123,8 @@ export const clusterCommands = {
 function findRevocation(view: View, name: string): { readonly id: GrantId; readonly user?: string } {
   const grants = [...view.grants()];
   const found = grants.find((row) => row.name === name) ?? grants.find(({ id }) => id === name);
-  if (found !== undefined) return { id: found.id };
-  const session = grants.find((row) => row.session !== undefined && getSessionUser(row.name) === name);
+  if (found !== undefined) return { id: found.id, ...(name.includes("@") && { user: name }) };
+  const session = grants.find((row) => isSessionOf(row, name));
   if (session === undefined) throw new SkeinError("NOT_FOUND", { kind: "grant for", name });
   return { id: session.id, user: name };
 }

@@ -4,6 +4,7 @@ import { getIdParameter, respondCreated, respondNoContent, respondWithWarningLis
 import { readJson } from "../../api/http/body.ts";
 import { putProvider } from "../../api/routes/skein/oidc.ts";
 import { done } from "../check.ts";
+import { recordGrantUse } from "../cluster/grant.ts";
 import { endSessions, setOidcProvider, startSession } from "../cluster/session.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
@@ -43,6 +44,21 @@ export const signInCommands = {
       getDetails: ({ session }) => [`subject ${session.subject}`],
     },
     apply: (draft, { session }, context) => startSession(draft, session, context),
+  },
+  recordGrantUse: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/grant-uses/:id",
+        role: "admin",
+        isInternal: true,
+        parse: (call): { id: GrantId } => ({ id: asId(getIdParameter(call)) }),
+        respond: respondNoContent,
+      },
+    ],
+    access: "admin",
+    audit: "none",
+    apply: (draft, { id }, context) => recordGrantUse(draft, id, context),
   },
   endSession: {
     routes: [

@@ -2,6 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import { stateFormat } from "../../../model/cluster/cluster.ts";
 import type { Draft } from "../draft.ts";
 import { recordRepositories } from "./backup-target.ts";
+import { startGrantUse } from "./grant-use.ts";
 import type { StateMigration } from "./migration.ts";
 import { keepOpenRoutes } from "./open-routes.ts";
 import { migrateReplicas } from "./replicas.ts";
@@ -14,6 +15,7 @@ const migrations: readonly StateMigration[] = [
   releaseReusedAddresses,
   recordOlderRoutePorts,
   keepOpenRoutes,
+  startGrantUse,
   migrateReplicas,
 ];
 

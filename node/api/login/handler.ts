@@ -2,10 +2,8 @@ import type { IncomingMessage } from "node:http";
 import { assertPresent } from "../../../base/assert.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { badRequest, getErrorMessage, SkeinError } from "../../../base/error.ts";
-import { times } from "../../../base/limit.ts";
 import type { Api } from "../../../manager/api/api.ts";
-import { type ApiLog, type ApiResponse, bufferResponse, type Call, empty, json } from "../../../manager/api/call.ts";
-import { decodeForwardedCall } from "../../../manager/api/forwarding/forwarded-call.ts";
+import { type ApiLog, type ApiResponse, empty, json } from "../../../manager/api/call.ts";
 import { pageNotFound } from "../../../manager/api/http/error-response.ts";
 import type { ProviderClient } from "../../../manager/api/oidc/provider-client.ts";
 import { convertLoginOptions } from "../../../manager/api/routes/skein/oidc.ts";
@@ -17,6 +15,7 @@ import {
   getClaimValues,
   getPipelineAudience,
   getUserName,
+  listUserAddresses,
   matchesClaims,
   type OidcProvider,
 } from "../../../model/cluster/oidc.ts";
@@ -24,6 +23,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { parseLoginRequest } from "../../../model/parse/oidc-request.ts";
 import { getClientAddress } from "../authenticator.ts";
 import { rejectBrowserRequests } from "../browser-guard.ts";
+import { callLeader } from "../call-leader.ts";
 import { extractBearerToken, findGrant, getPeerCertificate } from "../credential.ts";
 
 export interface LoginHandlerOptions {
@@ -100,8 +100,14 @@ export class LoginHandler {
     const { Kind, Digest } = request.Credential;
     const credential = { kind: Kind === "token" ? "token" : "key", digest: Digest } as const;
     const name = formatSessionName(grant.name, user);
-    const session: SessionRequest = { grantId: grant.id, name, subject, credential };
-    return this.#callLeader("POST", "/skein/v1/sessions", { name, ...address }, session);
+    const session: SessionRequest = {
+      grantId: grant.id,
+      name,
+      subject,
+      credential,
+      addresses: listUserAddresses(claims),
+    };
+    return callLeader(this.#options.cluster, "POST", "/skein/v1/sessions", { name, ...address }, session);
   }
 
   async #verify({ IDToken = "", Authorization }: LoginRequest, view: View, grants: readonly Grant[]): Promise<Claims> {
@@ -130,20 +136,7 @@ export class LoginHandler {
     const credential = extractBearerToken(request) ?? getPeerCertificate(request.socket)?.credential;
     const grant = credential && findGrant(credential, (await this.#options.readState()).grants());
     if (grant?.session === undefined) return empty(204);
-    return this.#callLeader("DELETE", `/skein/v1/sessions/${grant.id}`, { name: grant.name }, {});
-  }
-
-  /** Calls an internal route with the manager's own permissions, and with the user as the author. */
-  #callLeader(
-    method: string,
-    path: string,
-    author: Pick<Caller, "name" | "from">,
-    value: object,
-  ): Promise<ApiResponse> {
-    const headers = { "content-type": "application/json", "idempotency-key": crypto.randomUUID() };
-    const request = { method, path, headers, body: Buffer.from(JSON.stringify(value)) };
-    const call: Call = decodeForwardedCall(request, AbortSignal.timeout(times.requestMs));
-    return bufferResponse(this.#options.cluster({ ...call, caller: { ...author, role: "admin" } }));
+    return callLeader(this.#options.cluster, "DELETE", `/skein/v1/sessions/${grant.id}`, { name: grant.name }, {});
   }
 
   async #getClient(): Promise<ProviderClient> {
@@ -166,6 +159,8 @@ const describedClaims = [
   "email",
   "groups",
   "hd",
+  "oid",
+  "roles",
   "repository",
   "repository_id",
   "project_path",
@@ -173,15 +168,21 @@ const describedClaims = [
   "ref",
   "ref_path",
   "event_name",
+  "pipeline_source",
 ];
 
 /** Shows users their own claims, but nothing about the grants. */
 function describeMismatch(user: string, claims: Claims, grant: string | undefined): string {
   const values = describedClaims.flatMap((name) => getClaimValues(claims, name).map((value) => `${name}=${value}`));
   const isUnverified = claims["email"] !== undefined && getClaimValues(claims, "email").length === 0;
+  // Entra ID sends a link instead of the groups of a user who has more than 200.
+  const overage =
+    getClaimValues(claims, "_claim_names.groups").length > 0
+      ? "; the user has too many groups for a token, so use an app role"
+      : "";
   return (
     `sign-in failed: no grant ${grant === undefined ? "" : `named ${grant} `}matches ${user} ` +
-    `(${values.join(", ").slice(0, 1_000)}${isUnverified ? "; the email address is not verified" : ""}): ` +
+    `(${values.join(", ").slice(0, 1_000)}${isUnverified ? "; the email address is not verified" : ""}${overage}): ` +
     "ask a swarm administrator to run `skein access grant --claim`"
   );
 }

@@ -24,8 +24,9 @@ services:
     environment: { TOKEN: jade-variable }
     secrets: [key]
     healthcheck: { test: "probe -a jade-health" }
-    deploy: { update_config: { monitor: 1ms } }
+    deploy: { restart_policy: { delay: 100ms } }
     x-skein:
+      restart: { backoff: "off" }
       http: { host: db.test, port: 80, tls: "off", request-headers: { Authorization: jade-header } }
 secrets: { key: { file: key } }
 `;

@@ -32,6 +32,23 @@ test("applies a join token's labels to the nodes that join with it, until the to
   expect(audit + cluster.logs).not.toContain(token.slice(-25));
 });
 
+test("replaces the standard tokens when a node is removed, and keeps a token for automation until it is rotated", async () => {
+  const [m1, w1] = (await startSwarm(cluster, 1, 1)) as [TestNode, TestNode];
+  const read = async (...args: string[]) => (await runOn(m1, "swarm", "join-token", "-q", ...args)).stdout.trim();
+  const join = async (name: string, JoinToken: string) =>
+    (await (await cluster.start(name)).request("POST", "/swarm/join", { RemoteAddrs: [m1.address], JoinToken })).status;
+  const [worker, manager, lasting] = [
+    await read("worker"),
+    await read("manager"),
+    await read("--expires", "1h", "worker"),
+  ];
+  expect(await runOn(m1, "node", "rm", "--force", "--yes", w1.name)).toMatchObject({ exitCode: 0 });
+  expect([await join("a", worker), await join("b", manager)]).toEqual([400, 400]);
+  expect([await join("c", lasting), await join("d", await read("worker"))]).toEqual([200, 200]);
+  await read("--rotate", "worker");
+  expect([await join("e", lasting), await join("f", await read("--expires", "1h", "worker"))]).toEqual([400, 200]);
+});
+
 test("rejects invalid settings without storing a token", async () => {
   const [m1] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   for (const [body, message] of [

@@ -6,6 +6,7 @@ import { loginPath } from "../../../../client/authorization.ts";
  */
 
 const storageKey = "session";
+const signOutTimeoutMs = 15_000;
 
 /** Returns the Authorization header, or no headers for users who authenticate with a certificate. */
 export function getAuthHeaders(): Record<string, string> {
@@ -32,10 +33,20 @@ export function signIn(token: string): void {
   localStorage.setItem(storageKey, token);
 }
 
-export function signOut(): void {
-  // Also end the session on the managers. `skein dashboard` uses HTTP, and would end the session of the CLI instead.
-  if (location.protocol === "https:")
-    fetch(`/api${loginPath}`, { method: "DELETE", headers: getAuthHeaders(), keepalive: true }).catch(() => undefined);
+/** Throws if the managers have not confirmed the end of the session. The user then stays signed in, and can try again. */
+export async function signOut(): Promise<void> {
+  const signal = AbortSignal.timeout(signOutTimeoutMs);
+  const response = await fetch(`/api${loginPath}`, { method: "DELETE", headers: getAuthHeaders(), signal });
+  if (!response.ok) throw new Error(`HTTP status ${response.status}`);
   localStorage.removeItem(storageKey);
   location.reload();
+}
+
+/** Reloads the page when another tab signs out, or signs in as someone else. That closes this tab's logs and terminals. */
+export function followOtherTabs(): void {
+  // Each link of `skein dashboard` stores a new token for the same user.
+  if (location.protocol !== "https:") return;
+  addEventListener("storage", ({ key }) => {
+    if (key === storageKey || key === null) location.reload();
+  });
 }

@@ -11,7 +11,10 @@ export function SignInPage(): ReactNode {
   const [error, setError] = useState("");
   const submit = async (event: FormEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
-    signIn(String(new FormData(event.currentTarget).get("token")).trim());
+    const token = String(new FormData(event.currentTarget).get("token")).trim();
+    // A stored token that is no valid header value would make every request fail, even after a reload.
+    if (!/^[!-~]+$/.test(token)) return setError("Invalid token: paste it without quotes or other characters.");
+    signIn(token);
     await callApi("/skein/v1/access/whoami").then(
       () => location.reload(),
       (reason: unknown) => setError(reason instanceof Error ? reason.message : String(reason)),

@@ -2,6 +2,7 @@ import { Close, Content, Overlay, Portal, Root, Title, Trigger } from "@radix-ui
 import { LogOut, Menu, User, X } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link, useLocation } from "wouter";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { useClusterSelector } from "../data/live.ts";
 import { getAuthHeaders, signOut } from "../data/session.ts";
 import { findSection, sections } from "./sections.ts";
@@ -12,6 +13,13 @@ export function Sidebar(): ReactNode {
     <aside className="sidebar" aria-label="Sidebar">
       <SidebarContent />
     </aside>
+  );
+}
+
+/** The message blocks the page, because the user is about to leave the computer. */
+function reportFailedSignOut(error: unknown): void {
+  alert(
+    `Failed to sign out, so your session is still valid: ${getErrorMessage(error)}. Check the connection, and try again.`,
   );
 }
 
@@ -79,7 +87,13 @@ function Account(): ReactNode {
         <b>{caller.name}</b> <small>{permissions}</small>
       </span>
       {location.protocol === "https:" && getAuthHeaders()["authorization"] !== undefined && (
-        <button type="button" className="quiet icon" aria-label="Sign out" title="Sign out" onClick={signOut}>
+        <button
+          type="button"
+          className="quiet icon"
+          aria-label="Sign out"
+          title="Sign out"
+          onClick={() => void signOut().catch(reportFailedSignOut)}
+        >
           <LogOut />
         </button>
       )}

@@ -1,6 +1,6 @@
 import type { Instant } from "../../../../base/clock.ts";
 import type * as answer from "../../../../model/api/responses.ts";
-import type { Grant } from "../../../../model/cluster/access.ts";
+import { type Grant, getExpiry } from "../../../../model/cluster/access.ts";
 import type { ReadBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../call.ts";
 import { buildResponse, formatOptionalRfc3339, formatRfc3339 } from "../../convert/meta.ts";
@@ -42,7 +42,9 @@ async function getWhoami({ node }: LocalContext, { caller }: Call): Promise<ApiR
 }
 
 function convertGrant(row: Grant, now: Instant): answer.Grant {
-  const { id, meta, name, role, stacks, privileged, expiresAt } = row;
+  const { id, meta, name, role, stacks, privileged, lastUsedAt } = row;
+  const expiresAt = getExpiry(row);
+  const isExpired = expiresAt !== undefined && expiresAt <= now;
   return buildResponse<answer.Grant>({
     ID: id,
     Name: name,
@@ -53,8 +55,9 @@ function convertGrant(row: Grant, now: Instant): answer.Grant {
     Issuer: row.oidc?.issuer,
     Claims: row.oidc?.claims,
     CreatedAt: formatRfc3339(meta.createdAt),
-    ExpiresAt: formatOptionalRfc3339(expiresAt),
-    Expired: expiresAt !== undefined && expiresAt <= now ? true : undefined,
+    ExpiresAt: formatOptionalRfc3339(isExpired ? expiresAt : row.expiresAt),
+    LastUsedAt: formatOptionalRfc3339(lastUsedAt),
+    Expired: isExpired ? true : undefined,
   });
 }
 

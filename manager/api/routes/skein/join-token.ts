@@ -2,6 +2,7 @@ import { assertPresent } from "../../../../base/assert.ts";
 import { badRequest, SkeinError } from "../../../../base/error.ts";
 import { asObject } from "../../../../base/json.ts";
 import type { JoinTokenResponse } from "../../../../model/api/responses.ts";
+import { getParentTokens } from "../../../../model/cluster/cluster.ts";
 import { parseNodeSpec } from "../../../../model/parse/node-spec.ts";
 import { deriveJoinToken } from "../../../ca/join-token.ts";
 import type { ManagerBackend } from "../../backend.ts";
@@ -28,10 +29,13 @@ export async function createJoinToken(manager: ManagerBackend, call: Call): Prom
     throw badRequest(`Labels: the labels of a join token must not exceed ${maxLabelBytes} bytes in total`);
   const lifetime = seconds === undefined ? {} : { lifetimeMs: Math.round(seconds * 1000) };
   const result = await manager.submit({ kind: "createJoinToken", role, labels, ...lifetime }, call.signal);
-  const { joinTokens, derivedTokens = [] } = assertPresent(manager.view().cluster(), "the cluster");
-  const stored = derivedTokens.find(({ id }) => id === requireCreatedId(result.id));
+  const cluster = assertPresent(manager.view().cluster(), "the cluster");
+  const stored = cluster.derivedTokens?.find(({ id }) => id === requireCreatedId(result.id));
   if (stored === undefined)
     throw new SkeinError("CONFLICT", { reason: "the join tokens were rotated concurrently: try again" });
   const expiry = stored.expiresAt === undefined ? {} : { ExpiresAt: new Date(stored.expiresAt).toISOString() };
-  return json(201, { Token: deriveJoinToken(joinTokens[role], stored.id), ...expiry } satisfies JoinTokenResponse);
+  return json(201, {
+    Token: deriveJoinToken(getParentTokens(cluster)[role], stored.id),
+    ...expiry,
+  } satisfies JoinTokenResponse);
 }

@@ -91,7 +91,7 @@ test("the shop's workflow signs in without a stored token", async () => {
   const workflow = parse(readFileSync(`${root}/deploy/examples/shop/.github/workflows/deploy.yml`, "utf8"));
   const step = workflow.jobs.deploy.steps.find(({ name }: { name?: string }) => name === "Sign in");
   const { issuer } = swarm.provider;
-  await swarm.mustAdmin(`access grant ci --role deploy --issuer ${issuer} --claim repository=acme/shop`);
+  await swarm.mustAdmin(`access grant ci --role deploy --issuer ${issuer} --claim sub=job`);
   swarm.provider.jobClaims = { sub: "repo:acme/shop:ref:refs/heads/main", repository: "acme/shop", actor: "octo" };
   const { directory } = swarm.cluster;
   const env = {

@@ -54,6 +54,21 @@ test("explains the missing provider, and keeps all other routes closed", async (
     expect((await swarm.request("POST /skein/v1/login", { body })).status).toBe(400);
 });
 
+test("revokes by address the sessions of every grant, even if the provider has not verified the address", async () => {
+  const { provider } = swarm;
+  const users = {
+    entra: { email: "Alice@example.com" },
+    authentik: { email: "alice@example.com", email_verified: false },
+    bob: { email: "bob@example.com" },
+  };
+  for (const [sub, claims] of Object.entries(users)) {
+    await swarm.mustAdmin(`access grant ${sub} --role view --issuer ${provider.issuer} --claim sub=${sub}`);
+    expect((await startSession({ IDToken: await provider.sign({ sub, aud: audience, ...claims }) })).status).toBe(201);
+  }
+  await swarm.mustAdmin("access revoke alice@example.com");
+  expect(await listSessions()).toBe("bob:bob");
+});
+
 test("stores no provider whose issuer differs from its metadata", async () => {
   const outcome = await swarm.admin(`access oidc --issuer ${swarm.provider.issuer}/ --client-id skein`);
   expect(outcome).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("use that exact URL") });
@@ -315,10 +330,11 @@ describe("pipelines", () => {
     expect((await swarm.logIn(as("bob"))).exitCode).toBe(0);
   });
 
-  test("refuses a grant for every repository, and warns about a grant for every branch", async () => {
+  test("refuses a grant for every repository, and a grant for every branch", async () => {
     const grant = "access grant wide --role deploy --issuer github --claim";
     expect((await swarm.admin(`${grant} ref=refs/heads/main`)).stderr).toContain("any user of https://token.actions.");
     expect(await swarm.mustAdmin("access ls")).not.toContain("wide");
     expect((await swarm.admin(`${grant} repository=acme/shop`)).stderr).toContain("pipelines of every branch");
+    expect(await swarm.mustAdmin("access ls")).not.toContain("wide");
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseClaimRule } from "../../../model/parse/claim-rule.ts";
-import { listPipelineWarnings } from "./pipeline-warnings.ts";
+import { listPipelineWarnings, rejectUnreviewedCode } from "./pipeline-grant.ts";
 
 const provider = { issuer: "https://id.example.com", clientId: "skein" };
 
@@ -9,7 +9,9 @@ function parse(issuer, claims) {
 }
 
 function warn(issuer, claims, stack = "shop") {
-  return listPipelineWarnings({ name: "ci", role: "deploy", stacks: [stack], oidc: parse(issuer, claims) });
+  const grant = { name: "ci", role: "deploy", stacks: [stack], oidc: parse(issuer, claims) } as const;
+  rejectUnreviewedCode(grant);
+  return listPipelineWarnings(grant);
 }
 
 test.each([
@@ -24,9 +26,14 @@ test.each([
   ["github", "repository=acme/shop event_name=push", "pipelines of every branch"],
   ["github", "repository=acme/shop ref=refs/heads/main", "event_name=push"],
   ["gitlab", "project_id=20 ref=main", "ref_path=refs/heads/main"],
-  [undefined, "repository=acme/shop ref=refs/heads/main", "add --issuer"],
-])("warns about a grant for production with the issuer %s and the claims %s", (issuer, claims, text) => {
-  expect(warn(issuer, claims)).toEqual([expect.stringContaining(text)]);
+])("rejects a grant for production with the issuer %s and the claims %s", (issuer, claims, text) => {
+  expect(() => warn(issuer, claims)).toThrow(text);
+});
+
+test("warns about a grant for people that has the claims of a pipeline", () => {
+  expect(warn(undefined, "repository=acme/shop ref=refs/heads/main")).toEqual([
+    expect.stringContaining("add --issuer"),
+  ]);
 });
 
 test.each([
@@ -34,6 +41,7 @@ test.each([
   ["github", "repository=acme/shop", "shop--*"],
   ["github", "repository=acme/shop ref=refs/heads/main event_name=push", "shop"],
   ["github", "repository=acme/shop environment=production", "shop"],
+  ["github", "repository=acme/shop ref_type=tag", "shop"],
   ["gitlab", "project_id=20 ref_path=refs/heads/main", "shop"],
   ["gitlab", "project_id=20 ref=main ref_type=branch", "shop"],
   [undefined, "groups=developers", "shop"],

@@ -9,33 +9,34 @@ type PipelineGrant = Pick<Grant, "name" | "role" | "stacks" | "oidc">;
 const protectedClaim = /^(?:sub|ref_protected|environment)$/;
 const branchClaim = /^(?:ref|ref_path|workflow_ref)$/;
 
-const everyPullRequest = "every pull request";
+/** Warns if a grant for people was probably meant for a pipeline. */
+export function listPipelineWarnings({ name, oidc }: PipelineGrant): readonly string[] {
+  if (oidc === undefined || oidc.isPipeline) return [];
+  return Object.keys(oidc.claims).some((claim) => /^(?:repository|project_path|ref)(?:_|$)/.test(claim))
+    ? [`the grant ${name} is for people who sign in at ${oidc.issuer}: for a pipeline, add --issuer`]
+    : [];
+}
 
-/**
- * Warns if a grant lets code that has not been merged change more than previews, or was probably meant for a pipeline.
- * Throws if that code includes pull requests, which anyone may be able to open.
- */
-export function listPipelineWarnings({ name, role, stacks, oidc }: PipelineGrant): readonly string[] {
-  if (oidc === undefined) return [];
-  if (!oidc.isPipeline)
-    return Object.keys(oidc.claims).some((claim) => /^(?:repository|project_path|ref)(?:_|$)/.test(claim))
-      ? [`the grant ${name} is for people who sign in at ${oidc.issuer}: for a pipeline, add --issuer`]
-      : [];
-  const problem = role === "view" || stacks?.every(isPreviewScope) ? undefined : findUnreviewedCode(oidc);
-  if (problem?.code === everyPullRequest) throw invalid(`${problem.code} could use the grant ${name}: ${problem.fix}`);
-  return problem === undefined ? [] : [`${problem.code} can use the grant ${name}: ${problem.fix}`];
+/** Throws if a grant lets code that has not been merged change more than previews. */
+export function rejectUnreviewedCode({ name, role, stacks, oidc }: PipelineGrant): void {
+  if (oidc?.isPipeline !== true || role === "view" || stacks?.every(isPreviewScope)) return;
+  const problem = findUnreviewedCode(oidc);
+  if (problem !== undefined)
+    throw invalid(`${problem.code} could use the grant ${name} to change production: ${problem.fix}`);
 }
 
 function findUnreviewedCode(rule: ClaimRule): { readonly code: string; readonly fix: string } | undefined {
   const { sub = "", ref, event_name: event, pipeline_source: source } = rule.claims;
   const names = Object.keys(rule.claims);
   if (event?.startsWith("pull_request") || source === "merge_request_event" || sub.endsWith(":pull_request"))
-    return { code: everyPullRequest, fix: "limit it to previews with --stack 'STACK--*'" };
+    return { code: "every pull request", fix: "limit it to previews with --stack 'STACK--*'" };
   if (names.some((claim) => protectedClaim.test(claim))) return undefined;
+  // A pull request can create neither a tag nor a release.
+  if (rule.claims["ref_type"] === "tag" || event === "release") return undefined;
   if (!names.some((claim) => branchClaim.test(claim)))
     return {
       code: "pipelines of every branch",
-      fix: "add the claim ref=refs/heads/main (GitHub) or ref_path=refs/heads/main (GitLab)",
+      fix: "add the claim ref=refs/heads/main (GitHub) or ref_path=refs/heads/main (GitLab), or a protected environment=NAME",
     };
   if (isGithubIssuer(rule.issuer))
     return event === undefined
