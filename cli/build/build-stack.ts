@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { splitPreviewStack } from "../../base/preview.ts";
 import { type LoadResult, throwIfErrors } from "../../client/compose/load/loader.ts";
 import type { Compose } from "../../client/compose/schema/compose-file.ts";
 import { addError, formatLocation } from "../../client/compose/source-location.ts";
@@ -52,7 +53,7 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
       const names = planned
         .filter((other) => isDeepStrictEqual([other.build.section, other.platforms], [build.section, platforms]))
         .map((other) => other.build.name);
-      const built = await buildImage(context, build, { names, docker, platforms, compose, temporaryTags });
+      const built = await buildImage(context, build, { stack, names, docker, platforms, compose, temporaryTags });
       for (const name of names) localImagesByName.set(name, built);
     }
     for (const [name, variants] of localImagesByName) {
@@ -64,7 +65,7 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
       });
     }
   } finally {
-    await docker.removeTags(temporaryTags);
+    await docker.removeTags(temporaryTags, { keepsCache: splitPreviewStack(stack) === undefined });
   }
   return images;
 }
@@ -96,6 +97,7 @@ function shouldBuild(
 }
 
 interface BuildSettings {
+  readonly stack: string;
   /** All names of the image. */
   readonly names: readonly string[];
   readonly docker: LocalDocker;
@@ -119,7 +121,7 @@ function isForeignPlatform(platform: string | undefined): boolean {
 async function buildImage(
   { terminal, environment }: Context,
   { service, section }: ImageBuild,
-  { names, docker, platforms, compose, temporaryTags }: BuildSettings,
+  { stack, names, docker, platforms, compose, temporaryTags }: BuildSettings,
 ): Promise<readonly LocalImage[]> {
   const images: LocalImage[] = [];
   const name = names.join(", ");
@@ -133,6 +135,8 @@ async function buildImage(
     // or to a concurrent build of another checkout.
     const temporaryTag = `skein-build:${randomBytes(8).toString("hex")}`;
     temporaryTags.push(temporaryTag);
+    // Nothing else removes the image of a preview from the engine that has built it, which may be a server's engine.
+    if (splitPreviewStack(stack) !== undefined) temporaryTags.push(...tags.filter((tag) => tag.startsWith(stack)));
     const command = toBuildCommand(section, {
       tags: [...tags, temporaryTag],
       platform,

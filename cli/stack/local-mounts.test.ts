@@ -66,6 +66,14 @@ const addNode = (): void => cluster.play("nodes w1");
 const createFiles = (name: string, count: number): Files =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`${name}/${"long-name-".repeat(5)}${index}`, "x"]));
 
+test("uploads a file with a private key as a secret", async () => {
+  write({ "tls/key.pem": "-----BEGIN EC PRIVATE KEY-----\n", "tls/cert.pem": "certificate" });
+  mount("./tls:/etc/tls:ro");
+  expect((await deploy()).stderr).not.toContain("warning");
+  expect(readMountedFiles()).toEqual({ "/etc/tls/cert.pem": "certificate" });
+  expect(getContainer().Secrets).toMatchObject([{ File: { Name: "/etc/tls/key.pem" } }]);
+});
+
 test("uploads a file, updates the service only when the file changes, and restores it with a rollback", async () => {
   addNode();
   mount("./site.conf:/etc/site.conf:ro");

@@ -291,9 +291,12 @@ secrets: { key: { name: !reset null } }`,
     );
   });
 
-  test("warns about a production secret's value only if the caller has access to production", async () => {
+  test("rejects a production secret's value only if the caller has access to production", async () => {
     writePreviewFile("", "");
-    expect((await deploy("--preview pr1")).stderr).toContain("has the same value as a secret of stack shop");
+    expect(await deploy("--preview pr1")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("has the same value as a secret of stack shop"),
+    });
     cluster.callAs(pipeline);
     expect(await deploy("--preview pr2")).toMatchObject({
       exitCode: 0,

@@ -44,6 +44,7 @@ function create(
   const { results } = script.world.mustRun({
     kind: "createService",
     ...(isLimited && { caller: { name: "ci", role: "deploy", stacks: [stack] } }),
+    accept: ["*"],
     composeFile,
     spec: parseServiceSpec({ Name, Labels, TaskTemplate, ...rest }),
   });
@@ -147,12 +148,19 @@ test.each([
   ["SERVERS=a:1,db:5432", 1],
   ["DRIVER=db", 0],
   ["URL=db://db:secret@staging_db:5432/db", 0],
-])("%s causes %i warnings about another stack's short name, for the client and for a new server", (variable, count) => {
-  const composeFile = { extensionLabels: [], names: ["api"] };
-  const expected = (server) => Array(count).fill(expect.stringMatching(`prod_api connects to "db".* ${server} `));
-  expect(create("prod_api", ["shared"], { Env: [variable], composeFile })).toEqual(expected("staging_db"));
-  expect(create("test_db", ["shared"])).toEqual(expected("test_db"));
-});
+])(
+  "%s causes %i losses because of another stack's short name, for the client and for a new server",
+  (variable, count) => {
+    const composeFile = { extensionLabels: [], names: ["api"] };
+    const expected = (text) => Array(count).fill(expect.stringContaining(text));
+    expect(create("prod_api", ["shared"], { Env: [variable], composeFile })).toEqual(
+      expected('prod_api connects to "db"'),
+    );
+    expect(create("test_db", ["shared"])).toEqual(
+      expected('test_db would get the connections of another stack to "db"'),
+    );
+  },
+);
 
 test("does not warn about a name that the client's file defines", () => {
   const composeFile = { extensionLabels: [], names: ["api", "db"] };

@@ -9,6 +9,7 @@ import type { Node } from "../../model/node/node.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
+import { findPreview } from "../../model/stack/preview.ts";
 import { portKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 import { getRoutes, hasRoutes } from "./routes.ts";
@@ -35,9 +36,14 @@ export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Serv
   for (const port of published) {
     // Any number of services can share a port in host mode.
     for (const other of view.find("service", port.PublishMode === "host" ? "ingressPort" : "port", portKey(port))) {
-      if (other.id !== own?.id) rejectSharedPort(port, other);
+      if (other.id !== own?.id && !yieldsPorts(view, other)) rejectSharedPort(port, other);
     }
   }
+}
+
+/** A preview chooses no port numbers, so it gets another port when a service asks for its port. */
+export function yieldsPorts(view: IndexedView, { spec }: Service): boolean {
+  return findPreview(view, spec.Labels) !== undefined;
 }
 
 /**

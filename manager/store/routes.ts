@@ -19,6 +19,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { findPreview } from "../../model/stack/preview.ts";
 import { type IndexName, nameKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 import { getHostNames, requireRoutesWithinLimits } from "./route-limits.ts";
@@ -259,12 +260,24 @@ function requireOwnHost(
   { spec, own }: { readonly spec: ServiceSpec; readonly own: Service | undefined },
 ): void {
   const wildcard = getCoveringWildcard(host);
-  const isForeign = (index: "hostStack" | "coveringWildcardStack", name: string): boolean =>
-    listOtherKeys(view, index, name, getStack(spec)).some((key) =>
-      view.find("service", index, key).some(({ id }) => id !== own?.id),
+  const listHolders = (index: "hostStack" | "coveringWildcardStack", name: string): readonly Service[] =>
+    listOtherKeys(view, index, name, getStack(spec)).flatMap((key) =>
+      view.find("service", index, key).filter(({ id }) => id !== own?.id),
     );
-  const overlaps = wildcard === undefined ? isForeign("coveringWildcardStack", host) : isForeign("hostStack", wildcard);
-  if (!overlaps && !isForeign("hostStack", host)) return;
+  // A stack and its previews may overlap through a wildcard. The proxy prefers the exact host.
+  const isParent = (parent: SharedSpec, child: SharedSpec): boolean =>
+    findPreview(view, child.Labels)?.parent === getStack(parent);
+  const overlapping =
+    wildcard === undefined ? listHolders("coveringWildcardStack", host) : listHolders("hostStack", wildcard);
+  const [holder] = [
+    ...listHolders("hostStack", host),
+    ...overlapping.filter((other) => !isParent(spec, other.spec) && !isParent(other.spec, spec)),
+  ];
+  if (holder === undefined) return;
+  if (isParent(spec, holder.spec))
+    throw invalid(
+      `label ${label}: host ${host} is in use by a preview: run "skein stack rm ${getStack(holder.spec)}" first`,
+    );
   const owner = getStack(spec) === "" ? "by a stack" : `outside stack ${getStack(spec)}`;
   throw invalid(`label ${label}: host ${host} is in use ${owner}; use another host, or remove the other route first`);
 }

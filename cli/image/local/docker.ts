@@ -57,10 +57,12 @@ export class LocalDocker {
   }
 
   /** Removes tags, even after Ctrl-C. Ignores errors, because a failed build has not created its tag. */
-  async removeTags(tags: readonly string[]): Promise<void> {
+  async removeTags(tags: readonly string[], { keepsCache } = { keepsCache: true }): Promise<void> {
     const signal = AbortSignal.timeout(shortCommandTimeoutMs);
-    // Keep the parent images, because they are the legacy builder's cache.
-    await this.#spawn(["image", "rm", "--no-prune", ...tags], "pipe", { signal }).catch(() => undefined);
+    // The parent images are the legacy builder's cache.
+    await this.#spawn(["image", "rm", ...(keepsCache ? ["--no-prune"] : []), ...tags], "pipe", { signal }).catch(
+      () => undefined,
+    );
   }
 
   /** Whether `docker build` is an alias for Buildx, as after `docker buildx install`. */

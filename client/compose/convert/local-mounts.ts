@@ -50,24 +50,38 @@ export function convertLocalMounts(loaded: LoadResult, options: LocalMountOption
   const outcomes = mounts.map((mount) => ({ ...mount, outcome: decideMount(mount, options) }));
   reportOutcomes(outcomes, options.state, diagnostics.errors.length > errorCount);
   const configs: Record<string, FileObject> = { ...compose.configs };
+  const secrets: Record<string, FileObject> = { ...compose.secrets };
   const services = Object.entries(compose.services ?? {}).map(([key, service]): [string, Service] => {
     const own = outcomes.filter((mount) => mount.key === key);
     const references = [...(service.configs ?? [])];
+    const secretReferences = [...(service.secrets ?? [])];
     const volumes = (service.volumes ?? []).flatMap((volume) => {
       const outcome = own.find((mount) => mount.volume === volume)?.outcome;
       if (outcome === undefined || outcome instanceof CliError) return [volume];
       Object.assign(configs, outcome.configs);
       references.push(...outcome.references);
+      Object.assign(secrets, outcome.secrets);
+      secretReferences.push(...outcome.secretReferences);
       return outcome.volumes;
     });
-    const converted = { ...service, volumes, configs: references };
+    const converted = {
+      ...service,
+      volumes,
+      configs: references,
+      ...(secretReferences.length > 0 && { secrets: secretReferences }),
+    };
     const kept = own.filter(({ outcome }) => outcome === undefined);
     if (kept.length === 0) return [key, converted];
     return [key, withMountedFilesDigest(converted, digestMounts(kept, mounts, options), findSpec(key, options))];
   });
   return {
     ...loaded,
-    compose: { ...compose, services: Object.fromEntries(services), configs },
+    compose: {
+      ...compose,
+      services: Object.fromEntries(services),
+      configs,
+      ...(Object.keys(secrets).length > 0 && { secrets }),
+    },
     warnings: listWarnings(diagnostics),
   };
 }
@@ -172,7 +186,10 @@ function findDeployedSource(spec: ServiceSpec, { target }: Volume, state: MountS
 }
 
 /** Whether the deployed service has a version of one of the configs. */
-function usesUpload(spec: ServiceSpec, { configs }: Upload, stack: string): boolean {
-  const names = (spec.TaskTemplate.ContainerSpec.Configs ?? []).map(({ ConfigName }) => ConfigName);
-  return Object.keys(configs).some((key) => names.some((name) => name.startsWith(`${stack}_${key}`)));
+function usesUpload(spec: ServiceSpec, { configs, secrets }: Upload, stack: string): boolean {
+  const { Configs = [], Secrets = [] } = spec.TaskTemplate.ContainerSpec;
+  const names = [...Configs.map(({ ConfigName }) => ConfigName), ...Secrets.map(({ SecretName }) => SecretName)];
+  return Object.keys({ ...configs, ...secrets }).some((key) =>
+    names.some((name) => name.startsWith(`${stack}_${key}`)),
+  );
 }

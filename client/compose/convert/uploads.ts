@@ -34,6 +34,9 @@ export interface Upload {
   /** The top-level configs, by key. */
   readonly configs: Readonly<Record<string, FileObject>>;
   readonly references: NonNullable<Service["configs"]>;
+  /** The files with a private key, which become secrets, because deployers can read a config. */
+  readonly secrets: Readonly<Record<string, FileObject>>;
+  readonly secretReferences: NonNullable<Service["secrets"]>;
   /** For a directory, an empty tmpfs that hides the image's files as the bind mount would. */
   readonly volumes: readonly Volume[];
   readonly warnings: readonly string[];
@@ -166,13 +169,18 @@ function toUpload(files: readonly TargetedFile[], context: UploadContext): Uploa
     const path = getDisplayPath(item.file, context);
     return { ...item, path, key: getConfigKey(context.stack, path) };
   });
+  const { secret = [], config = [] } = Object.groupBy(items, ({ bytes }) =>
+    /-----BEGIN [A-Z ]*PRIVATE KEY/.test(new TextDecoder().decode(bytes)) ? "secret" : "config",
+  );
+  const toObjects = (own: typeof items): Upload["configs"] =>
+    Object.fromEntries(own.map(({ key, file, bytes, path }) => [key, toConfig(file, bytes, path)]));
+  const toReferences = (own: typeof items): Upload["references"] =>
+    own.map(({ key, file, target }) => ({ source: key, target, mode: file.isExecutable ? 0o555 : 0o444 }));
   return {
-    configs: Object.fromEntries(items.map(({ key, file, bytes, path }) => [key, toConfig(file, bytes, path)])),
-    references: items.map(({ key, file, target }) => ({
-      source: key,
-      target,
-      mode: file.isExecutable ? 0o555 : 0o444,
-    })),
+    configs: toObjects(config),
+    references: toReferences(config),
+    secrets: toObjects(secret),
+    secretReferences: toReferences(secret),
     volumes: [],
     files: files.map(({ file }) => file),
     warnings: items.flatMap(({ bytes, path }) => listContentWarnings(path, new TextDecoder().decode(bytes))),
@@ -186,14 +194,9 @@ function toConfig({ path: file }: ProjectFile, bytes: Uint8Array, path: string):
 }
 
 function listContentWarnings(path: string, text: string): readonly string[] {
-  return [
-    ...(/-----BEGIN [A-Z ]*PRIVATE KEY/.test(text)
-      ? [`${path} contains a private key, and is stored as a config that deployers can read: move it to secrets`]
-      : []),
-    ...(/^#![^\n]*\r\n/.test(text)
-      ? [`${path} is a script with Windows line endings, which Linux cannot run: save it with LF line endings`]
-      : []),
-  ];
+  return /^#![^\n]*\r\n/.test(text)
+    ? [`${path} is a script with Windows line endings, which Linux cannot run: save it with LF line endings`]
+    : [];
 }
 
 function getDisplayPath({ path }: ProjectFile, { project }: UploadContext): string {

@@ -25,7 +25,7 @@ import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
 import { createService, updateService } from "../service/service.ts";
 import { shareImage } from "../service/share-image.ts";
-import { checkSharedNames } from "../service/shared-names.ts";
+import { recordSharedNames } from "../service/shared-names.ts";
 import { recordComposeOrigin } from "../service/stack.ts";
 import { restartService, stopService } from "../service/stop.ts";
 import type { CoreCommandTable } from "./definition.ts";
@@ -42,11 +42,8 @@ export const serviceCommands = {
       const result = createService(draft, command, context);
       removeUnneededReservations(draft, command.spec.Labels[stackLabel], context);
       recordComposeOrigin(draft, result.id, command.composeFile);
-      const warnings = checkSharedNames(draft, { ...command, id: result.id }, context.now);
-      return {
-        ...result,
-        warnings: [...gateService(draft, result.id, command, context), ...result.warnings, ...warnings],
-      };
+      recordSharedNames(draft, { ...command, id: result.id }, context.now);
+      return { ...result, warnings: [...gateService(draft, result.id, command, context), ...result.warnings] };
     },
   },
   updateService: {
@@ -61,8 +58,9 @@ export const serviceCommands = {
       shareImage(draft, command, context);
       const result = updateService(draft, command, context);
       recordComposeOrigin(draft, command.id, command.composeFile);
+      recordSharedNames(draft, command, context.now);
       const losses = command.rollback ? [] : gateService(draft, command.id, command, context);
-      return { ...result, warnings: [...losses, ...result.warnings, ...checkSharedNames(draft, command, context.now)] };
+      return { ...result, warnings: [...losses, ...result.warnings] };
     },
   },
   removeService: {

@@ -7,6 +7,7 @@ import { listLostCopies } from "./copies.ts";
 import { listLostData } from "./data.ts";
 import { listDowngrades } from "./images.ts";
 import { listRevertedSecrets } from "./secrets.ts";
+import { listCrossStackNames } from "./short-names.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
 import { listLostVariables } from "./variables.ts";
 
@@ -23,6 +24,7 @@ export function* listLosses(transition: Transition): Pausable<readonly Loss[]> {
     ...listRevertedSecrets(transition),
     ...changed.flatMap(listLostMajority),
     ...(yield* listLostAccess(transition)),
+    ...(yield* flatMapPausably(changed, (change) => listCrossStackNames(transition, change))),
     ...listLostCopies(transition),
     ...(yield* flatMapPausably(changed, listLostVariables)),
   ];

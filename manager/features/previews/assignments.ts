@@ -5,7 +5,10 @@ import type { FeatureAssignments } from "../../assign/feature-assignments.ts";
 export const assignments: FeatureAssignments = {
   extendTask(view, _, task, item) {
     const preview = findPreview(view, task.serviceLabels);
-    return preview === undefined ? item : { ...item, previewId: preview.id };
+    if (preview === undefined) return item;
+    // The kernel kills the largest process, which is usually production's database, unless a score outweighs the size.
+    const ContainerSpec = { ...item.spec.ContainerSpec, OomScoreAdj: 1_000 };
+    return { ...item, spec: { ...item.spec, ContainerSpec }, previewId: preview.id };
   },
   findAffectedNodes(view, changes) {
     const isListChanged = changes.some(

@@ -19,7 +19,7 @@ import { getNetworks } from "../../store/index.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { findReferencedSecretOrConfig } from "../../store/routes.ts";
 import type { ServiceCheck } from "../feature.ts";
-import { listDisabledLabels, reservesCapacity } from "./specs.ts";
+import { delaysDrains, listDisabledLabels, reservesCapacity } from "./specs.ts";
 
 /* The rules that keep a preview away from other stacks. They apply to admins too, because a pull request writes the file. */
 
@@ -45,6 +45,8 @@ export function checkService(view: IndexedView, spec: ServiceSpec, { service }: 
     throw invalid(`label ${label}: a preview has no backups, standby copies or active schedules; remove the label`);
   if (reservesCapacity(spec))
     throw invalid("Resources.Reservations: a preview cannot reserve CPU or memory; set a limit instead");
+  if (delaysDrains(spec) && !(service !== undefined && delaysDrains(service.spec)))
+    throw invalid("a preview must not delay a drain: set the label skein.min-available=0");
   const problems = listServiceProblems({ view, stack, preview }, spec);
   if (problems.length > 0) throw createIsolationError(stack, problems);
   return [];

@@ -7,6 +7,7 @@ import type { CommandEnvelope, CommandResult } from "../../../model/cluster/comm
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
+import { hasNearlyFullDisk } from "../../../model/node/full-disk.ts";
 import { tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
 import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
@@ -63,6 +64,11 @@ export function deployPreview(
   const lifetimeMs = options.ExpiresInMs ?? found.lifetimeMs ?? previewLifetimeMs.default;
   const preview = renew({ ...found, lifetimeMs }, isRestoring ? Math.max(lifetimeMs, reservationMs) : lifetimeMs, now);
   putPreview(draft, stack, preview, now);
+  const nodes = [...draft.nodes()].filter(({ status }) => status.state === "ready");
+  if (nodes.length > 0 && nodes.every(hasNearlyFullDisk))
+    throw precondition(
+      `preview ${stack} cannot run, because the disk of every node is nearly full: remove other previews, or free up space`,
+    );
   const specs = request.specs.map(toPreviewSpec);
   // Without this check, the user would first see a conflict with production, and only one problem at a time.
   const problems = [
@@ -79,10 +85,11 @@ export function deployPreview(
   const restoreSpecs = isRestoring ? toRestoreSpecs(draft, stack, preview.parent, specs) : undefined;
   // A dry run shows the result of the deploy that follows the restore.
   if (restoreSpecs !== undefined && !request.isDryRun) return { warnings: [], previewSpecs: restoreSpecs };
-  // Any other caller could use the warning to guess a secret.
+  // Any other caller could use the error to guess a secret.
   const mayCompare = preview.parentData === undefined && (caller === undefined || coversStack(caller, preview.parent));
   const copiedSecrets = mayCompare ? listCopiedSecrets(draft, preview, request) : [];
-  return { warnings: [...copiedSecrets, ...specs.flatMap(listReservationWarnings)], previewSpecs: specs };
+  if (copiedSecrets.length > 0) throw createIsolationError(stack, copiedSecrets);
+  return { warnings: specs.flatMap(listReservationWarnings), previewSpecs: specs };
 }
 
 function listReservationWarnings({ Name, TaskTemplate }: ServiceSpec): readonly string[] {
@@ -100,7 +107,7 @@ function listCopiedSecrets(draft: Draft, { parent }: Preview, { secrets }: Previ
     .filter(({ Data }) => values.has(Data))
     .map(
       ({ Name }) =>
-        `secret ${Name} has the same value as a secret of stack ${parent}, and everyone with access to the preview can read it: set another value in ${previewFileName}`,
+        `secret ${Name} has the same value as a secret of stack ${parent}, and a pull request could read it: declare it under secrets as "!override { environment: VARIABLE }"`,
     );
 }
 

@@ -5,11 +5,12 @@ import { dumpsPrimary } from "../../../model/backup/primary-dump.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
 import { backupLabel, backupLabels } from "../../../model/labels/features/backups.ts";
+import { getMinAvailable, minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { parseSchedule, scheduleLabel, suspendScheduleLabel } from "../../../model/labels/schedule.ts";
 import { dependsOnLabel } from "../../../model/labels/stack.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getServingService } from "../../../model/release/hold.ts";
-import { getMode } from "../../../model/service/service.ts";
+import { getMode, type SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Preview } from "../../../model/stack/preview.ts";
 
@@ -44,8 +45,17 @@ export function toPreviewSpec(spec: ServiceSpec): ServiceSpec {
   const Labels = Object.fromEntries(Object.entries(spec.Labels).filter(([label]) => !isCopyLabel(label)));
   return {
     ...withoutReservedCapacity(spec),
-    Labels: scheduleLabel in Labels ? { ...Labels, [suspendScheduleLabel]: "true" } : Labels,
+    Labels: {
+      ...Labels,
+      ...(scheduleLabel in Labels && { [suspendScheduleLabel]: "true" }),
+      ...(delaysDrains(spec) && { [minAvailableLabel]: "0" }),
+    },
   };
+}
+
+/** A broken pull request must not keep a node from being drained for a reboot. */
+export function delaysDrains(spec: SharedSpec): boolean {
+  return getMinAvailable(spec) > 0;
 }
 
 /** The reservations of a few previews could leave no capacity for an update or a failover of production. */

@@ -12,7 +12,7 @@ import { allocateNextAddress, findPool, getIpv6AddressField } from "../../../ove
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks, portKey } from "../../store/index.ts";
-import { isPortTaken } from "../../store/published-ports.ts";
+import { isPortTaken, yieldsPorts } from "../../store/published-ports.ts";
 import { isAddressTaken } from "../../store/reads.ts";
 import { releaseAddress } from "../../store/stopped-containers.ts";
 import { findNetworkReuseWaitReason } from "./network-reuse.ts";
@@ -31,7 +31,16 @@ export function allocateEndpoint(draft: Draft, service: Service): Service {
   if (JSON.stringify(endpoint) === JSON.stringify(service.endpoint)) return service;
   const next = { ...service, endpoint };
   draft.put("service", next);
+  for (const key of new Set(ports.map(portKey))) movePreviewPort(draft, key, next);
   return next;
+}
+
+function movePreviewPort(draft: Draft, key: string, owner: Service): void {
+  if (yieldsPorts(draft, owner)) return;
+  for (const other of draft.find("service", "port", key).filter((each) => yieldsPorts(draft, each))) {
+    const ports = other.endpoint.ports.filter((port) => port.PublishMode === "host" || portKey(port) !== key);
+    allocateEndpoint(draft, { ...other, endpoint: { ...other.endpoint, ports } });
+  }
 }
 
 /** Whether services get virtual IPs on the network. Predefined and local networks have none. */

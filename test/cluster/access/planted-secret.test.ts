@@ -9,6 +9,7 @@ import { dockerRoutes } from "../../../manager/api/test/docker-routes.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { type AccessRole, accessRoles } from "../../../model/cluster/access.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
+import { startSwarm } from "../harness/rotation.ts";
 
 /*
  * Checks the table "Where a value can appear" of the manual. The dashboard has no other source than these routes. A
@@ -24,7 +25,7 @@ services:
     environment: { TOKEN: jade-variable }
     secrets: [key]
     healthcheck: { test: "probe -a jade-health" }
-    deploy: { restart_policy: { delay: 100ms } }
+    deploy: { restart_policy: { delay: 1ms, max_attempts: 1 } }
     x-skein:
       restart: { backoff: "off" }
       http: { host: db.test, port: 80, tls: "off", request-headers: { Authorization: jade-header } }
@@ -54,9 +55,8 @@ const run = async (role: AccessRole, line: string): Promise<string> => {
 };
 
 beforeAll(async () => {
-  manager = await cluster.start("m1");
+  [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   await engine.listen(manager.engineSocket);
-  await manager.request("POST", "/swarm/init", {});
   for (const role of accessRoles) {
     const api = createApi({
       node: manager.node,
@@ -72,18 +72,15 @@ beforeAll(async () => {
   writeFileSync(join(cluster.directory, "key"), "opal-secret");
   writeFileSync(join(cluster.directory, "compose.yml"), compose);
   const deploy = run("deploy", "stack deploy --resolve-image never shop");
-  const { name } = await until("the container", async () =>
-    [...manager.engine.containers.values()].find(({ state }) => state === "running"),
-  );
   const printed = "db://u:jade-url@db opal-secret jade-variable jade-argument";
-  manager.engine.print(name, "stderr", `cannot connect: ${printed}`, "2026-01-02T03:04:05.000000000Z");
-  manager.engine.setHealth(name, "unhealthy", `probe failed: ${printed}`);
-  // Every replacement fails too, so that the deploy ends.
   let hasEnded = false;
   void deploy.then(() => (hasEnded = true));
   await until("the end of the deploy", async () => {
-    for (const { name: other, state, health } of manager.engine.containers.values())
-      if (state === "running" && health === "starting") manager.engine.setHealth(other, "unhealthy", "probe failed");
+    for (const { name, state, health } of manager.engine.containers.values()) {
+      if (state !== "running" || health !== "starting") continue;
+      manager.engine.print(name, "stderr", `cannot connect: ${printed}`, "2026-01-02T03:04:05.000000000Z");
+      manager.engine.setHealth(name, "unhealthy", `probe failed: ${printed}`);
+    }
     return hasEnded;
   });
   deployOutput = await deploy;

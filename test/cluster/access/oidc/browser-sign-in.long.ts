@@ -58,6 +58,26 @@ test("returns to the requested page, and ends the session on sign-out", async ()
   await expect.poll(listSessions, { timeout: 20_000 }).toBe("");
 });
 
+test("signs out every tab, and reports a sign-out that has failed", async () => {
+  const context = await browser.newContext({ ignoreHTTPSErrors: true });
+  onTestFinished(() => context.close());
+  const [first, second] = [await context.newPage(), await context.newPage()];
+  await first.goto(swarm.origin);
+  await first.getByLabel("Access token").fill("“token”");
+  await first.getByRole("button", { name: "Sign in", exact: true }).click();
+  expect(await first.getByRole("alert").textContent()).toContain("Invalid token");
+  await first.getByLabel("Access token").fill(await swarm.mustAdmin("access grant tabs --role view --token"));
+  await first.getByRole("button", { name: "Sign in", exact: true }).click();
+  await first.getByRole("button", { name: "Sign out" }).waitFor();
+  await second.goto(swarm.origin);
+  await second.route("**/skein/v1/login", (route) => route.abort(), { times: 1 });
+  const message = second.waitForEvent("dialog").then((dialog) => dialog.dismiss().then(() => dialog.message()));
+  await second.getByRole("button", { name: "Sign out" }).click();
+  expect(await message).toContain("Failed to sign out");
+  await second.getByRole("button", { name: "Sign out" }).click();
+  await first.getByLabel("Access token").waitFor();
+});
+
 test("shows why a user has no access", async () => {
   const page = await signInToDashboard("bob");
   expect(await page.getByRole("alert").textContent()).toContain("no grant matches bob@example.com");
@@ -91,7 +111,9 @@ test("the shop's workflow signs in without a stored token", async () => {
   const workflow = parse(readFileSync(`${root}/deploy/examples/shop/.github/workflows/deploy.yml`, "utf8"));
   const step = workflow.jobs.deploy.steps.find(({ name }: { name?: string }) => name === "Sign in");
   const { issuer } = swarm.provider;
-  await swarm.mustAdmin(`access grant ci --role deploy --issuer ${issuer} --claim sub=job`);
+  await swarm.mustAdmin(
+    `access grant ci --role deploy --issuer ${issuer} --claim sub=repo:acme/shop:ref:refs/heads/main`,
+  );
   swarm.provider.jobClaims = { sub: "repo:acme/shop:ref:refs/heads/main", repository: "acme/shop", actor: "octo" };
   const { directory } = swarm.cluster;
   const env = {
