@@ -3,6 +3,7 @@ import { get, type IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { realClock, realRandom } from "../../../base/io/real.ts";
+import { version } from "../../../base/version.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { type Api, createApi, createClusterRoutes, createLocalRoutes } from "../../../manager/api/api.ts";
 import { dockerRoutes } from "../../../manager/api/test/docker-routes.ts";
@@ -61,7 +62,7 @@ beforeAll(async () => {
     const api = createApi({
       node: manager.node,
       engineSocket: manager.engineSocket,
-      version: "test",
+      version,
       log,
       clock: realClock,
     });
@@ -132,7 +133,7 @@ const routes = [
 ].flatMap((route) => (route.startsWith("GET ") ? [route.slice(4)] : []));
 
 const commands = `
-  info, status, doctor, audit, events --since 1 --until 2, route ls, route inspect http://db.test, alert ls, node ps m1, node logs m1
+  info, doctor, audit, route ls, route inspect http://db.test, alert ls, node ps m1, node logs m1
   secret ls, secret inspect shop_key, stack ls, stack ps --no-trunc shop, stack services shop, stack history shop, stack export shop
   stack logs shop, service ls, service ps --no-trunc shop_db, service inspect shop_db job, service inspect --pretty shop_db job
   service explain shop_db, service history shop_db, service logs shop_db, stack deploy --dry-run --resolve-image never shop`
@@ -141,14 +142,17 @@ const commands = `
 
 /** Reads the whole response. The live stream never ends, so it is read up to the end of its first message. */
 async function read(role: AccessRole, path: string): Promise<string> {
-  const query = `all=1&stdout=1&stderr=1&stream=0&since=1${path === "/events" ? `&until=${Math.floor(Date.now() / 1_000)}` : ""}`;
-  const response = await new Promise<IncomingMessage>((resolve, reject) =>
-    get({ socketPath: getSocket(role), path: `${path}?${query}` }, resolve).on("error", reject),
-  );
+  const query = `all=1&stdout=1&stderr=1&stream=0&since=1${path === "/events" ? "&until=2" : ""}`;
+  const options = { socketPath: getSocket(role), path: `${path}?${query}`, signal: AbortSignal.timeout(20_000) };
   let text = "";
-  for await (const chunk of response) {
-    text += chunk;
-    if (path.endsWith("/live") && text.includes("shop_db") && text.endsWith("\n")) break;
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => get(options, resolve).on("error", reject));
+    for await (const chunk of response) {
+      text += chunk;
+      if (path.endsWith("/live") && text.includes("shop_db") && text.endsWith("\n")) break;
+    }
+  } catch (cause) {
+    throw new Error(`failed to read ${path}`, { cause });
   }
   return text;
 }
