@@ -5,9 +5,9 @@ import { isReplica } from "../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../model/service/service.ts";
 import { compareByAge, isAssigned, isLive, isTerminal, type Task } from "../../model/task/task.ts";
 import { listTaskSources } from "../../model/volume/data-mount.ts";
+import { listCopiedMounts } from "../volume/copied-mounts.ts";
 import { expandVolumeName, findMountingTasks, getSlotTask, getTemplateNode } from "../volume/copies.ts";
 import { type VolumeLocation, VolumeLocator } from "../volume/locator.ts";
-import { listDataMounts } from "../volume/replicas.ts";
 
 /**
  * One replica of a service, identified by its slot. While an update waits for its release command or canary, the
@@ -26,11 +26,11 @@ export interface ReplicaVolume {
   readonly path: string;
 }
 
-/** Returns the replica's data mounts of all kinds on that node. */
+/** Returns the replica's data directories of all kinds on that node. */
 export function listVolumes(view: View, { service, slot }: Replica, nodeId: NodeId): readonly ReplicaVolume[] {
   const task = getSlotTask(view, service, slot);
   const node = getTemplateNode(nodeId, view.node(nodeId));
-  const mounts = listDataMounts(view, service, slot, nodeId);
+  const mounts = listCopiedMounts(view, service, slot, nodeId);
   return listTaskSources(task).flatMap((source) => {
     const mount = mounts.find(({ name }) => name === expandVolumeName(source, task, node));
     return mount === undefined ? [] : [{ source, name: mount.name, path: mount.target }];

@@ -1,8 +1,9 @@
 import type { View } from "../../model/cluster/view.ts";
+import { volumeId } from "../../model/cluster/volume.ts";
 import { isDockerSocket, parseDevices } from "../../model/labels/container.ts";
 import { listExclusivePorts } from "../../model/network/host-ports.ts";
+import { getNodeName } from "../../model/node/description.ts";
 import { getServingService, listActiveSpecs } from "../../model/release/hold.ts";
-import { isDataBindMount } from "../../model/service/mount-kind.ts";
 import {
   describeOutsideData,
   formatVolumeIgnoreLabel,
@@ -11,8 +12,10 @@ import {
 } from "../../model/service/outside-data.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { Mount } from "../../model/service/spec.ts";
+import { listSpecMounts, normalizePath } from "../../model/volume/data-mount.ts";
 import type { ActiveMove } from "../../model/volume/move.ts";
 import type { OutsideDataReport } from "../../model/volume/move-protocol.ts";
+import { listCopiedMounts, omitCopiedData } from "../volume/copied-mounts.ts";
 import { expandVolumeName, getNextTask, getTemplateNode } from "../volume/copies.ts";
 
 /* Determines what a task needs besides its volumes, and what it would leave behind. Only the nodes can check either. */
@@ -35,8 +38,12 @@ export function listRequiredPaths(
     const sources = Mounts.filter((mount) => isHostBind(mount) && mount.BindOptions?.CreateMountpoint !== true).flatMap(
       ({ Source = "" }) => expandVolumeName(Source, task, node) ?? [],
     );
+    // The installer creates the host paths whose data it receives.
+    const copied = listCopiedMounts(view, { ...service, spec }, slot, to).map(({ name }) => name);
     return [
-      ...sources.map((path) => ({ kind: "bind mount source", path }) as const),
+      ...sources
+        .filter((path) => !copied.includes(normalizePath(path)))
+        .map((path) => ({ kind: "bind mount source", path }) as const),
       ...parseDevices(Labels).map(({ pathOnHost }) => ({ kind: "device", path: pathOnHost }) as const),
     ];
   });
@@ -51,20 +58,24 @@ export function listHostPorts(service: Service): readonly string[] {
 
 /** Returns the reason why the move would lose data that the user has not agreed to leave behind. */
 export function findOutsideDataProblem(
-  service: Service,
+  view: View,
+  row: Service,
+  { slot, from }: Pick<ActiveMove, "slot" | "from">,
   { hasContainer, data }: OutsideDataReport,
-  hostname: string,
 ): string | undefined {
-  const { spec } = getServingService(service);
-  // Without a container to inspect, any writable bind mount may contain data.
-  const binds = (hasContainer ? [] : (spec.TaskTemplate.ContainerSpec.Mounts ?? []))
-    .filter(isDataBindMount)
-    .map(({ Target = "" }): OutsideData => ({ kind: "bind-mount", path: Target }));
-  const leftBehind = omitIgnoredData([...data, ...binds], spec);
+  const service = getServingService(row);
+  const { spec } = service;
+  const mounts = listSpecMounts(spec.TaskTemplate, spec.Labels).filter(({ kind }) => kind === "host-path");
+  // Without a container to inspect, any host path may contain data.
+  const paths = (hasContainer ? [] : mounts).map(({ target }): OutsideData => ({ kind: "bind-mount", path: target }));
+  // The target node mounts the same shared storage.
+  const shared = mounts.filter(({ name }) => view.volume(volumeId(from, name))?.content === "remote");
+  const covered = [...listCopiedMounts(view, service, slot, from), ...shared];
+  const leftBehind = omitIgnoredData(omitCopiedData([...data, ...paths], covered), spec);
   if (leftBehind.length === 0) return undefined;
-  const cause = `data outside the named volumes would stay on ${hostname}: ${describeOutsideData(leftBehind)}`;
+  const cause = `data that Skein cannot copy would stay on ${getNodeName(view, from)}: ${describeOutsideData(leftBehind)}`;
   const label = formatVolumeIgnoreLabel(leftBehind, spec);
-  return `${cause}; copy that data out of the container and then move it into a named volume, or accept leaving it with the service label ${label}`;
+  return `${cause}; move that data into a volume or a mounted directory, or accept leaving it with the service label ${label}`;
 }
 
 /** Every node provides the Docker socket. */

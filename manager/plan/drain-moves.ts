@@ -3,15 +3,14 @@ import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
-import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
-import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isLive } from "../../model/task/task.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
 import { listCompleteStandbys } from "../../model/volume/standby.ts";
 import { findServiceProblem, findSourceProblem, findTargetProblem } from "../volume/move-checks.ts";
+import { pinsReplicas } from "../volume/replicas.ts";
 import { findSharingProblem } from "../volume/sharing-services.ts";
 import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../volume/slot-data.ts";
 import { createPlacementCheck } from "./explain.ts";
@@ -25,7 +24,7 @@ export interface DrainedSlot {
 
 /** Returns the service's first slot whose volume data is on a node that is drained but still running. */
 export function findDrainedSlot(view: View, service: Service): DrainedSlot | undefined {
-  if (!hasNodeVolumes(getServingService(service).spec.TaskTemplate)) return undefined;
+  if (!pinsReplicas(view, service)) return undefined;
   for (const slot of listVolumeSlots(view, service)) {
     const from = locateSlotData(view, service, slot);
     const node = from === undefined ? undefined : view.node(from);

@@ -149,7 +149,7 @@ function explainPendingDrain(view: View, service: Service, node: Node, running: 
   const isGradualDrain = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
   if (!isGradualDrain || running.length === 0) return [];
   const subject = running.length === 1 ? "the task keeps running" : `${running.length} tasks keep running`;
-  if (running.some((task) => staysDuringDrain(service, task, node))) {
+  if (running.some((task) => staysDuringDrain(view, service, task, node))) {
     const failure =
       move?.state === "failed" && move.from === node.id ? ` (the last attempt failed: ${move.error})` : "";
     return [`${subject} until the volumes have been moved${failure}`];

@@ -5,7 +5,6 @@ import { asId, type Id, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
@@ -66,7 +65,7 @@ export function simulateOutage(
     const shortage = isGuarded ? describeShortage(view, service, tasks.filter(isAvailable).length) : undefined;
     if (shortage !== undefined && tasks.some(isAvailable))
       return { ...outage, reasons: [`the drain would wait, because ${shortage}`] };
-    if (cause === "drain" && movesVolumesOnDrain(spec) && hasNodeVolumes(spec.TaskTemplate)) {
+    if (cause === "drain" && movesVolumesOnDrain(spec) && pinsReplicas(view, service)) {
       for (const { slot } of tasks) {
         const target = chooseMoveTarget(view, service, { slot, from: nodeId });
         if ("error" in target) reasons.add(target.error);

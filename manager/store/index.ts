@@ -130,6 +130,7 @@ export const indexes = {
   volumeReport: {},
   replica: {
     service: (replica) => replica.serviceId,
+    node: (replica) => replica.nodeId,
     released: (replica) => (replica.released.length > 0 ? "yes" : undefined),
   },
   ...featureIndexes,

@@ -7,6 +7,7 @@ import { getOldCopy, getReservation } from "../../model/volume/copy-state.ts";
 import { isDetached } from "./copies.ts";
 import { describeMovedCopy, formatUseCommand } from "./hints.ts";
 import { findLostSource } from "./move-checks.ts";
+import { hasData } from "./replicas.ts";
 import { getSlotVolumes, listVolumeSlots } from "./slot-data.ts";
 
 /** The volumes of one slot that the target of a failed move has kept, because the source may have lost them. */
@@ -18,7 +19,7 @@ interface FailedMoveCopy {
 
 /** If the replicas use the same volume names, a copy is listed once for each slot. */
 export function listFailedMoveCopies(view: View, service: Service): readonly FailedMoveCopy[] {
-  if (!hasNodeVolumes(getServingService(service).spec.TaskTemplate)) return [];
+  if (!hasData(view, service) && !hasNodeVolumes(getServingService(service).spec.TaskTemplate)) return [];
   const isKept = (copy: Volume): boolean =>
     getOldCopy(copy)?.completeAt !== undefined ||
     (getReservation(copy)?.from !== undefined && findLostSource(view, copy) !== undefined);

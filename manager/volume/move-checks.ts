@@ -7,7 +7,7 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 import { getStandbyPolicy } from "../../model/labels/features/standby.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname, getNodeName } from "../../model/node/description.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { findBlocker } from "../../model/operation/overlap.ts";
@@ -27,9 +27,10 @@ import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { type CompleteStandby, isKeptForUser, listCompleteStandbys } from "../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
-import { findMountingTasks, getAvailability, isDetached } from "./copies.ts";
+import { listCopiedMounts } from "./copied-mounts.ts";
+import { findMountingTasks, followsVolumes, getAvailability, isDetached } from "./copies.ts";
 import { formatRemoveCopyHint, formatSlotFlag } from "./hints.ts";
-import { listDataMounts } from "./replicas.ts";
+import { listHoldingMounts } from "./replicas.ts";
 import { findSharingProblem } from "./sharing-services.ts";
 import { isSidecar, listSidecarTasks } from "./sidecars.ts";
 import { getSlotTasks, getSlotVolumes, locateSlotData } from "./slot-data.ts";
@@ -44,18 +45,22 @@ export type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to" | "re
  * Whether a task of this slot may start or keep running on its drained node. This is allowed if the slot's volumes are
  * going to be moved off that node.
  */
-export function staysDuringDrain(service: Service, task: Task, node: Node): boolean {
-  if (node.spec.Availability !== "drain" || isImmediateDrain(node) || !hasNodeVolumes(task.spec)) return false;
-  return movesVolumesOnDrain(service.spec) || (isMoveActive(service.move) && service.move.slot === task.slot);
+export function staysDuringDrain(view: View, service: Service, task: Task, node: Node): boolean {
+  if (node.spec.Availability !== "drain" || isImmediateDrain(node)) return false;
+  if (isMoveActive(service.move) && service.move.slot === task.slot) return true;
+  return (
+    movesVolumesOnDrain(service.spec) &&
+    (hasNodeVolumes(task.spec) || listHoldingMounts(view, service, task.slot, node.id).length > 0)
+  );
 }
 
 /** Returns the reason why this kind of service cannot be moved, or undefined if it can be moved. */
 export function findServiceProblem(service: Service): string | undefined {
   const { spec } = getServingService(service);
   if (getMode(spec.Mode).kind !== "replicated") return "only replicated services can be moved";
-  if (!hasNodeVolumes(spec.TaskTemplate)) return "the service has no named local volume";
   const { requiresAllReplicas } = getServiceSettings(spec);
-  if (!keepsVolumes(spec)) return "volume affinity is disabled for the service: remove the label skein.volume-affinity";
+  if (!followsVolumes(service))
+    return "volume affinity is disabled for the service: remove the label skein.volume-affinity";
   return requiresAllReplicas
     ? `label ${minAvailableLabel} does not allow any task to stop: use a lower value`
     : undefined;
@@ -80,6 +85,7 @@ export function findSourceProblem(
   if (node.status.state === "down" || node.status.state === "disconnected") return `node ${hostname} is down`;
   if (locateSlotData(view, service, plan.slot) !== node.id)
     return `the copy on ${hostname} is no longer the task's current copy (see "skein volume ls")`;
+  if (plan.volumes.length === 0) return "the replica has no volume or host directory to copy";
   const change = mayChangeVolumes ? undefined : findVolumeChange(view, service, plan);
   if (change !== undefined) return change;
   for (const name of plan.volumes) {
@@ -108,7 +114,7 @@ function findVolumeChange(
 ): string | undefined {
   if (getSlotVolumes(view, service, slot, from).join() !== volumes.join()) return "the service's volumes have changed";
   // A held update can be promoted later, and its tasks would then need volumes that the move has left behind.
-  const pendingVolumes = listDataMounts(view, getRequestedService(service), slot, from).map(({ name }) => name);
+  const pendingVolumes = listCopiedMounts(view, getRequestedService(service), slot, from).map(({ name }) => name);
   return [...new Set(pendingVolumes)].sort().join() === volumes.join()
     ? undefined
     : "an unfinished update changes the service's volumes: complete the update or roll it back first";

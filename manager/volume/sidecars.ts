@@ -3,11 +3,11 @@ import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
-import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import type { Task } from "../../model/task/task.ts";
+import { listSpecMounts } from "../../model/volume/data-mount.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
 import { expandVolumeName, findMountingTasks, followsVolumes, getTemplateNode } from "./copies.ts";
 
@@ -16,17 +16,19 @@ import { expandVolumeName, findMountingTasks, followsVolumes, getTemplateNode } 
  * or a switch to a selected copy stops it together with the replica, so that it does not keep reading the replaced files.
  */
 
-/** Returns the names, or name templates, of the local volumes that the spec can write to. */
+/** Returns the names, or name templates, of the local volumes and host paths that the spec can write to. */
 export function listWritableSources(spec: TaskSpec): readonly string[] {
   const writable = new Set(
     spec.ContainerSpec.Mounts?.flatMap(({ Source, ReadOnly }) => (ReadOnly === true ? [] : [Source])),
   );
-  return getNodeVolumeSources(spec).filter((source) => writable.has(source));
+  const mounts = listSpecMounts(spec).filter(({ kind, name }) => kind === "host-path" || writable.has(name));
+  return [...new Set(mounts.map(({ name }) => name))];
 }
 
-/** Whether the task cannot write to the volume with this name. */
+/** Whether the task cannot write to the data with this name. */
 export function isReader(view: View, task: Task, name: string): boolean {
   const node = task.nodeId && getTemplateNode(task.nodeId, view.node(task.nodeId));
+  if (task.anonymousVolumes?.some((mount) => mount.name === name) === true) return false;
   return !listWritableSources(task.spec).some((source) => node && expandVolumeName(source, task, node) === name);
 }
 

@@ -5,9 +5,9 @@ import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { getMode, isJob, type Service } from "../../model/service/service.ts";
 import { compareSlotsOf } from "../../model/service/slot-order.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
+import { listCopiedMounts } from "./copied-mounts.ts";
 import { followsVolumes } from "./copies.ts";
 import { type VolumeLocation, VolumeLocator } from "./locator.ts";
-import { listDataMounts } from "./replicas.ts";
 
 /* Finds a service's slots, and the node and volumes that hold each slot's data. */
 
@@ -94,5 +94,5 @@ export function listDataProblems(view: View, service: Service): readonly (string
 }
 
 export function getSlotVolumes(view: View, service: Service, slot: number, nodeId: NodeId): readonly string[] {
-  return [...new Set(listDataMounts(view, getServingService(service), slot, nodeId).map(({ name }) => name))].sort();
+  return [...new Set(listCopiedMounts(view, getServingService(service), slot, nodeId).map(({ name }) => name))].sort();
 }

@@ -192,6 +192,8 @@ export interface LoadJob {
 export interface StagedVolume {
   /** The name of the volume that the service mounts. */
   readonly name: string;
+  /** The path in the container, at which a scratch container mounts the staging volume. */
+  readonly path?: string;
   readonly stagingName: string;
 }
 

@@ -2,7 +2,6 @@ import type { NodeId, ServiceId } from "../../base/id.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../backup/run.ts";
 import type { Change, View } from "../cluster/view.ts";
 import { stackLabel } from "../labels/affinity.ts";
-import { hasNodeVolumes } from "../labels/volume-affinity.ts";
 import { getHostname } from "../node/description.ts";
 import { getRequestedService, isCanaryPhase } from "../release/hold.ts";
 import { releaseLabels } from "../release/release-command.ts";
@@ -12,6 +11,7 @@ import type { ServiceSpec } from "../service/spec.ts";
 import { findUnfinishedRevision } from "../stack/stack.ts";
 import { isCommand } from "../task/role.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../task/task.ts";
+import { listSpecMounts } from "../volume/data-mount.ts";
 import { isMoveInProgress } from "../volume/move.ts";
 
 export type OperationKind =
@@ -71,8 +71,9 @@ export function findOperatedService(
 }
 
 export function listOperations(view: OperationView, service: Service): readonly Operation[] {
-  const mayHaveRuns = hasEverHad(service, ({ TaskTemplate }) => hasNodeVolumes(TaskTemplate));
-  const runs = (mayHaveRuns ? [...view.unfinishedBackupRuns()] : [])
+  // A one-off task mounts the replica's volumes and host paths, but not its anonymous volumes.
+  const sharesData = hasEverHad(service, ({ TaskTemplate }) => listSpecMounts(TaskTemplate).length > 0);
+  const runs = [...view.unfinishedBackupRuns()]
     .filter((run) => run.service?.id === service.id && (run.kind === "backup" || isRestoreOrRecovery(run)))
     .sort((left, right) => left.number - right.number);
   const dataOperations = [...listMoves(view, service), ...listFailovers(view, service), ...runs.map(fromRun)].map(
@@ -84,7 +85,7 @@ export function listOperations(view: OperationView, service: Service): readonly 
   return [
     ...listUpdateOperations(view, service),
     ...dataOperations,
-    ...(mayHaveRuns ? listOneOffTasks(view, service) : []),
+    ...(sharesData ? listOneOffTasks(view, service) : []),
     ...listDeploys(view, service),
   ];
 }

@@ -1,6 +1,7 @@
 import type { View } from "../cluster/view.ts";
 import type { Volume } from "../cluster/volume.ts";
 import { getReservation } from "../volume/copy-state.ts";
+import { fromVolumeName } from "../volume/path-name.ts";
 
 /** A move or a restore receives its data in a staging volume. Only a restore's volume shows the `original` name. */
 export function parseStagingName(
@@ -8,7 +9,9 @@ export function parseStagingName(
 ): { readonly operationId: string; readonly original?: string } | undefined {
   const [, original, runId] = /^(.+)\.restore-([0-9a-z]+)$/.exec(name) ?? [];
   const operationId = runId ?? /^skein-move-([0-9a-z]+)-[0-9a-f]{12}$/.exec(name)?.[1];
-  return operationId === undefined ? undefined : { operationId, ...(original !== undefined && { original }) };
+  return operationId === undefined
+    ? undefined
+    : { operationId, ...(original !== undefined && { original: fromVolumeName(original) }) };
 }
 
 /**

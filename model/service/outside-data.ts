@@ -1,6 +1,6 @@
 import type { ServiceSpec } from "./spec.ts";
 
-/** Data that a container keeps outside its named volumes. Backups and moves do not copy this data. */
+/** Data that a container keeps outside its named volumes. See `omitCopiedData` for the part that is copied. */
 export interface OutsideData {
   /**
    * A `nested-mount` is a file system that is mounted inside a named volume. Only backups report `container-layer`, with
@@ -53,8 +53,7 @@ export function describeMissingData(data: readonly OutsideData[], spec: Pick<Ser
   const certainData = data.filter(isCertain);
   if (certainData.length === 0)
     return `the volumes contain no data: check that they are mounted where the application writes; if they may be empty, set the label ${formatVolumeIgnoreLabel(data, spec)}`;
-  // The order matters, because changing the mounts replaces the task, which deletes its anonymous volumes.
-  const fix = `copy that data out of the container and then move it into a named volume, or set the label ${formatVolumeIgnoreLabel(certainData, spec)} to leave it out`;
+  const fix = `move that data into a volume or a mounted directory, or set the label ${formatVolumeIgnoreLabel(certainData, spec)} to leave it out`;
   return `the container has data outside its volumes, in ${describeOutsideData(certainData)}: ${fix}`;
 }
 

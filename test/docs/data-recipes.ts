@@ -103,15 +103,4 @@ export const dataRecipes: readonly Recipe[] = [
       ...startService("shop_db", "renamed_data", "--label skein.backup.to=rename"),
     ],
   ),
-  withVolume(
-    /^skein backup run wiki/,
-    "wiki_data",
-    ["w1"],
-    [
-      addTarget("ignore"),
-      ...startService("wiki", "wiki_data", "--mount dst=/cache --label skein.backup.to=ignore"),
-      "docker exec wiki.1 sh -c 'echo page >/cache/page'",
-      "! skein backup run wiki",
-    ],
-  ),
 ];

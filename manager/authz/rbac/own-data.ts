@@ -2,11 +2,11 @@ import { getRepositoryPath } from "../../../model/backup/target.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
-import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { listConfigs } from "../../../model/release/hold.ts";
 import { getFailureAction } from "../../../model/service/failure-action.ts";
 import type { Service, TaskConfig } from "../../../model/service/service.ts";
 import { findPreview } from "../../../model/stack/preview.ts";
+import { listSpecMounts } from "../../../model/volume/data-mount.ts";
 import { permissionError } from "./errors.ts";
 import { isOwnVolume } from "./own-names.ts";
 import { listSpecPrivileges } from "./privileges.ts";
@@ -18,10 +18,11 @@ import type { ClusterViews } from "./visible-view.ts";
  * overwrite that volume.
  */
 
-/** Returns the volumes that the service's tasks mount now, or may mount later without another request. */
+/** Returns the volumes and host paths that the service's tasks mount now, or may mount later without another request. */
 export function listReachableVolumes(all: View, service: Service): readonly string[] {
   const configs = [...listConfigs(all, service), ...listAutomaticRollbackTarget(service)];
-  return [...new Set(configs.flatMap(({ TaskTemplate }) => getNodeVolumeSources(TaskTemplate)))];
+  const mounts = configs.flatMap(({ TaskTemplate }) => listSpecMounts(TaskTemplate, service.spec.Labels));
+  return [...new Set(mounts.map(({ name }) => name))];
 }
 
 /** A deployer can make an update fail at will, so the config that the failure restores can still run. */

@@ -7,7 +7,12 @@ import { type BackupDescription, formatTags } from "../../../model/backup/stored
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { type BackupPolicy, backupLabel } from "../../../model/labels/features/backups.ts";
+import {
+  type BackupPolicy,
+  backupLabel,
+  findUnmatchedSource,
+  selectBackupVolumes,
+} from "../../../model/labels/features/backups.ts";
 import { minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
@@ -26,6 +31,7 @@ import { listSlots } from "../../operations/slots.ts";
 import { isOutdated } from "../../plan/reconcile/outdated.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { keepsMinAvailable } from "../../volume/move-checks.ts";
+import { isReader } from "../../volume/sidecars.ts";
 import { findPrimaryTask } from "./primary.ts";
 
 /** The reason why a backup or restore cannot start now. */
@@ -92,7 +98,7 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
     image: (running?.spec ?? service.spec.TaskTemplate).ContainerSpec.Image,
     ...(input.isScheduled === true && { isScheduled: true }),
   };
-  const selectedVolumes = listVolumes(view, input, nodeId).filter(({ source }) => policy.sources.includes(source));
+  const selectedVolumes = selectBackupVolumes(service.spec, listVolumes(view, input, nodeId));
   const inspects = planInspection(view, input, nodeId, selectedVolumes);
   if (command !== undefined) {
     if (running === undefined)
@@ -110,8 +116,10 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
     return { kind: "dump", taskId: running.id, command: taskCommand, tags, inspects };
   }
   const missingVolume = selectedVolumes.find(({ name }) => view.volume(volumeId(nodeId, name)) === undefined);
-  if (missingVolume !== undefined || selectedVolumes.length < policy.sources.length)
-    return { obstacle: `volume ${missingVolume?.name ?? policy.sources.join(", ")} does not exist yet` };
+  if (missingVolume !== undefined) return { obstacle: `volume ${missingVolume.name} does not exist yet` };
+  const unmatched = findUnmatchedSource(service.spec, selectedVolumes);
+  if (unmatched !== undefined) return { obstacle: `${unmatched} is not a directory with data of the replica` };
+  if (selectedVolumes.length === 0) return { obstacle: "the replica has no volume or host directory to back up" };
   const volumes = selectedVolumes.map(({ name, path }) => {
     return { name, tags: formatTags(description, { partCount: selectedVolumes.length, volume: name, path }) };
   });
@@ -213,11 +221,6 @@ function isInStack({ serviceLabels }: Task, { spec }: Replica["service"]): boole
 function findWriters(view: View, { nodeId, volumes }: NodeVolumes): readonly Task[] {
   const names = volumes.map(({ name }) => name);
   return findTasksUsingVolumes(view, nodeId, names).filter(
-    ({ status, spec }) =>
-      status.state === "running" &&
-      spec.ContainerSpec.Mounts?.some(
-        ({ Type, Source = "", ReadOnly }) =>
-          Type === "volume" && ReadOnly !== true && (names.includes(Source) || Source.includes("{{")),
-      ) === true,
+    (task) => task.status.state === "running" && names.some((name) => !isReader(view, task, name)),
   );
 }

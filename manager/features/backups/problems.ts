@@ -17,7 +17,7 @@ import { getServingService } from "../../../model/release/hold.ts";
 import { describeMissingData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getScheduleRepository } from "./known-repositories.ts";
-import { describeAmbiguousDump, findDumpSources } from "./restore-plan.ts";
+import { describeAmbiguousDump, isDumpAmbiguous } from "./restore-plan.ts";
 import { formatDamageFix } from "./verification.ts";
 
 interface ProblemSubject {
@@ -44,7 +44,7 @@ export function findServiceBackupProblems(view: View, service: Service, now: Ins
   }
   const subject = { about, name, policy, selector: name, labels: spec.Labels };
   const problems = checkSchedule(view, view.backupSchedule(id), subject, now);
-  if (policy.command === undefined || findDumpSources(spec) !== undefined || policy.sources.length < 2) return problems;
+  if (policy.command === undefined || !isDumpAmbiguous(spec)) return problems;
   const title = `The backups of ${name} contain only a dump, and none of the files in its volumes`;
   const [cause, command] = [describeAmbiguousDump(spec), `skein service inspect ${name}`];
   const since = meta.createdAt;

@@ -6,14 +6,18 @@ import { type BackupPart, type StoredBackup, toTagValue } from "../../../model/b
 import type { View } from "../../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { backupLabel, getBackupPolicy } from "../../../model/labels/features/backups.ts";
+import { backupLabel, getBackupPolicy, selectBackupVolumes } from "../../../model/labels/features/backups.ts";
+import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { describeOutsideData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { getOldCopy, getReservation, isOutdatedCopy, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
+import { listSpecMounts } from "../../../model/volume/data-mount.ts";
+import { isDatabaseDirectory } from "../../../model/volume/database.ts";
 import { isRuntimeDirectory } from "../../../model/volume/emptied-volumes.ts";
+import { toVolumeName } from "../../../model/volume/path-name.ts";
 import { listCompleteStandbys } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import {
@@ -64,8 +68,9 @@ export function planRestoreJob(
     const names = backup.parts.map(({ volume }) => volume).join(", ");
     throw precondition(`service ${service.spec.Name} mounts none of the volumes in backup ${backup.id} (${names})`);
   }
-  const dumpSources = dump === undefined ? [] : findDumpSources(service.spec);
-  if (dumpSources === undefined && kind === "restore") throw precondition(describeAmbiguousDump(service.spec));
+  const dumpSources = dump === undefined ? [] : findDumpSources(service.spec, mountedVolumes);
+  if (dumpSources === undefined && kind === "restore")
+    throw precondition(describeAmbiguousDump(service.spec, mountedVolumes));
   const isRestored = (volume: ReplicaVolume): boolean =>
     parts.has(volume) || (dumpSources?.includes(volume.source) ?? true);
   const dumpVolumes = mountedVolumes.filter(({ source }) => dumpSources?.includes(source));
@@ -84,7 +89,8 @@ export function planRestoreJob(
   // in a scratch container must create every mounted volume that is missing there.
   const volumes = (kind === "restore" ? mountedVolumes.filter(isRestored) : newVolumes).map((volume) => {
     const snapshot = parts.get(volume)?.snapshot;
-    return { name: volume.name, stagingName: `${volume.name}.restore-${runId}`, ...(snapshot && { snapshot }) };
+    const { name, path } = volume;
+    return { name, path, stagingName: `${toVolumeName(name)}.restore-${runId}`, ...(snapshot && { snapshot }) };
   });
   // Only the user's check can show that the application has accepted a dump.
   const checkCommand = kind === "verify" || dump !== undefined ? policy?.verifyCommand : undefined;
@@ -149,8 +155,9 @@ function rejectEmptySharedVolume(view: View, replica: Replica, { name }: Replica
     const { id, spec } = other.service;
     if (id === replica.service.id || spec.Labels[stackLabel] !== replica.service.spec.Labels[stackLabel]) return false;
     const policy = getBackupPolicy(spec);
-    const sources = policy?.mode === "command" ? findDumpSources(spec) : policy?.sources;
-    const shared = listVolumes(view, other, copy.nodeId).filter((volume) => ownNames.includes(volume.name));
+    const volumes = listVolumes(view, other, copy.nodeId);
+    const sources = policy?.mode === "command" ? findDumpSources(spec, volumes) : policy?.sources;
+    const shared = volumes.filter((volume) => ownNames.includes(volume.name));
     return shared.every(({ source }) => sources?.includes(source) === true);
   });
   if (owner === undefined) return;
@@ -169,19 +176,45 @@ export function isDump({ parts }: StoredBackup): boolean {
  * Returns the mount sources of the volumes that a dump replaces, or undefined if the user has to name them. A dump does
  * not record which volumes it came from, and a wrong guess would empty a volume whose files are in no backup.
  */
-export function findDumpSources(spec: ServiceSpec): readonly string[] | undefined {
-  if (backupLabel.volumes in spec.Labels) return getBackupPolicy(spec)?.sources;
-  const sources = listWritableSources(spec.TaskTemplate);
-  const { Mounts = [] } = spec.TaskTemplate.ContainerSpec;
-  const durable = sources.filter((source) =>
-    Mounts.some(({ Source, Target = "" }) => Source === source && !isRuntimeDirectory(Target)),
-  );
-  return [sources, durable].find(({ length }) => length === 1);
+function findDumpSources(spec: ServiceSpec, volumes: readonly Mounted[]): readonly string[] | undefined {
+  if (backupLabel.volumes in spec.Labels) return selectBackupVolumes(spec, volumes).map(({ source }) => source);
+  const writable = listWritable(spec, volumes);
+  const isNamed = ({ source }: Mounted): boolean => getNodeVolumeSources(spec.TaskTemplate).includes(source);
+  const databases = writable.filter(({ path }) => isDatabaseDirectory(spec, { Target: path }));
+  // An image's unused volumes and a directory of settings must not make a dump ambiguous.
+  const candidates =
+    databases.length > 0 && !databases.some(isNamed)
+      ? databases
+      : writable.some(isNamed)
+        ? writable.filter(isNamed)
+        : writable;
+  const durable = candidates.filter(({ path }) => !isRuntimeDirectory(path));
+  return [candidates, durable].find(({ length }) => length === 1)?.map(({ source }) => source);
 }
 
-export function describeAmbiguousDump(spec: ServiceSpec): string {
+type Mounted = Pick<ReplicaVolume, "source" | "path">;
+
+function listWritable({ TaskTemplate }: ServiceSpec, volumes: readonly Mounted[]): readonly Mounted[] {
+  const [named, writable] = [getNodeVolumeSources(TaskTemplate), listWritableSources(TaskTemplate)];
+  return volumes.filter(({ source }) => writable.includes(source) || !named.includes(source));
+}
+
+function listSpecVolumes({ TaskTemplate, Labels }: ServiceSpec): readonly Mounted[] {
+  const mounts = listSpecMounts(TaskTemplate, Labels).map(({ name, target }) => ({ source: name, path: target }));
+  return mounts.filter(({ source }, index) => mounts.findIndex((other) => other.source === source) === index);
+}
+
+/** Judges by the spec alone, which does not show the volumes of the image. */
+export function isDumpAmbiguous(spec: ServiceSpec): boolean {
+  const volumes = listSpecVolumes(spec);
+  return volumes.length > 0 && findDumpSources(spec, volumes) === undefined;
+}
+
+export function describeAmbiguousDump(spec: ServiceSpec, volumes = listSpecVolumes(spec)): string {
+  const named = getNodeVolumeSources(spec.TaskTemplate);
+  const choices = listWritable(spec, volumes).map(({ source, path }) => (named.includes(source) ? source : path));
   const fix = `run "skein service update --label-add ${backupLabel.volumes}=VOLUME ${spec.Name}", and add the setting to the compose file`;
-  return `a dump of service ${spec.Name} cannot be restored until you name the volume that the dump replaces (${listWritableSources(spec.TaskTemplate).join(" or ")}): ${fix}`;
+  return `a dump of service ${spec.Name} cannot be restored until you name the volume that the dump replaces (${choices.join(" or ")}): ${fix}`;
 }
 
 /**

@@ -9,6 +9,7 @@ import { admit, describeConflict } from "../../../model/operation/overlap.ts";
 import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getOldCopy, getReservation, mayBeMounted } from "../../../model/volume/copy-state.ts";
+import { isHostPath } from "../../../model/volume/data-mount.ts";
 import {
   type ActiveMove,
   isMoveActive,
@@ -44,6 +45,7 @@ import {
   type MovePlan,
   mayStopSlot,
 } from "../../volume/move-checks.ts";
+import { pinsReplicas } from "../../volume/replicas.ts";
 import { findSharingProblem } from "../../volume/sharing-services.ts";
 import { listSidecarTasks } from "../../volume/sidecars.ts";
 import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../../volume/slot-data.ts";
@@ -115,6 +117,7 @@ function moveService(draft: Draft, command: CommandOf<"moveService">, context: C
   const conflict = admit(draft, service, { kind: "move", slot });
   if (conflict?.decision === "reject") throw reject(describeConflict(conflict.operation));
   const from = locateSlotData(draft, service, slot);
+  if (from === undefined && !pinsReplicas(draft, service)) throw reject("the service has no data on its nodes");
   if (from === undefined) throw reject(`no single node has the data of slot ${slot}: see "skein volume ls"`);
   if (from === target.id) throw reject(`its volumes are already on ${getHostname(target)}`);
   const plan = { slot, volumes: getSlotVolumes(draft, service, slot, from), from, to: target.id };
@@ -141,7 +144,7 @@ function listMoveEffects(draft: Draft, service: Service, plan: MovePlan): readon
   const renamed = listOldCopiesToKeep(draft, plan);
   const replaced = plan.volumes.flatMap((name) => {
     const old = getOldCopy(draft.volume(volumeId(plan.to, name)));
-    const verb = renamed.includes(name) || old?.keptFor !== undefined ? "rename" : "overwrite";
+    const verb = renamed.includes(name) || isHostPath(name) || old?.keptFor !== undefined ? "rename" : "overwrite";
     return old === undefined ? [] : [`${verb} the old copy of volume ${name} on ${to}`];
   });
   const sidecars = new Set(listSidecarTasks(draft, service, plan.from, plan.volumes).map((task) => task.serviceName));
@@ -150,7 +153,10 @@ function listMoveEffects(draft: Draft, service: Service, plan: MovePlan): readon
     ...replaced,
     `stop ${service.spec.Name}.${plan.slot} to copy the last changes, and switch it to ${to}`,
     ...[...sidecars].map((name) => `stop ${name}, which reads the volumes, and start it on ${to}`),
-    `keep the old copy on ${from} for ${formatAge(getOldCopyRetentionMs(service.spec))}`,
+    ...(plan.volumes.every(isHostPath)
+      ? []
+      : [`keep the old copy on ${from} for ${formatAge(getOldCopyRetentionMs(service.spec))}`]),
+    ...plan.volumes.filter(isHostPath).map((path) => `leave the files in ${path} on ${from}`),
   ];
 }
 

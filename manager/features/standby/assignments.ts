@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
+import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import { listStandbyCopies } from "../../../model/volume/standby.ts";
 import type { FeatureAssignments } from "../../assign/feature-assignments.ts";
 import { listRequiredCounts } from "../../operations/restored-copies.ts";
@@ -10,7 +10,7 @@ import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 export const assignments: FeatureAssignments = {
   extendTask(view, _, task, item) {
     const { nodeId } = task;
-    if (nodeId === undefined || !hasNodeVolumes(task.spec)) return item;
+    if (nodeId === undefined || !hasDataMounts(task)) return item;
     const names = getVolumeNames(task, getTemplateNode(nodeId, view.node(nodeId)));
     const refreshCounts = listRequiredCounts(view, nodeId, names);
     if (refreshCounts.length === 0) return item;

@@ -222,7 +222,6 @@ test.each([
   [["volume=data:/data", "skein.standby=5s"], "an interval from 10s to 24h"],
   [["volume=data:/data", "skein.standby=1m", "skein.standby.max-age=1m"], "at least twice the interval"],
   [["volume=data:/data", "skein.standby.max-pause=2s"], "requires the label skein.standby"],
-  [["skein.standby=1m"], "no named local volume"],
 ])("rejects the labels %j", (options, message) => {
   expect(() => validateLabelGroups(serviceSpec("db", options))).toThrow(message);
 });

@@ -25,6 +25,7 @@ import {
 } from "../../../model/volume/standby.ts";
 import { findLastNode, isNodeLost, listTasks, listVolumes } from "../../operations/replica.ts";
 import { selectRestoreSlot } from "../../operations/slots.ts";
+import { isCopied } from "../../volume/copied-mounts.ts";
 import { getAvailability, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { formatVolumeRollbackHint } from "../../volume/hints.ts";
 import { findTargetProblem } from "../../volume/move-checks.ts";
@@ -63,7 +64,9 @@ export function findRefreshSource(view: View, service: Service, slot: number): S
     .sort((left, right) => left.meta.createdAt - right.meta.createdAt)
     .at(-1);
   if (last?.nodeId !== from) return source;
-  const volumes = [...new Set(getVolumeNames(last, getTemplateNode(from, view.node(from))))].sort();
+  const volumes = getVolumeNames(last, getTemplateNode(from, view.node(from)))
+    .filter((name) => isCopied(view, from, name))
+    .sort();
   const copies = volumes.map((name) => view.volume(volumeId(from, name)));
   const isIntact = copies.length > 0 && copies.every((copy) => copy !== undefined && attractsTasks(copy));
   return isIntact && !isSourceLost(view, { ...source, volumes }) ? { ...source, volumes } : source;

@@ -93,7 +93,7 @@ function describeNewVolumes(view: View, spec: ServiceSpec, id: ServiceId): strin
 export function describeLiveDatabase(spec: ServiceSpec): string | undefined {
   if (getStandbyPolicy(spec)?.mode !== "live") return undefined;
   const mount = spec.TaskTemplate.ContainerSpec.Mounts?.find(
-    (each) => each.Type === "volume" && isDatabaseDirectory(spec, each),
+    (each) => each.Type !== "tmpfs" && isDatabaseDirectory(spec, each),
   );
   return (
     mount &&

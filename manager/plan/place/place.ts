@@ -350,7 +350,7 @@ class GroupPlacer {
     const { node } = host;
     const isPinnedToDrained = task.homeId !== undefined && node.spec.Availability === "drain";
     const service = isPinnedToDrained ? this.#draft.service(task.serviceId) : undefined;
-    if (service === undefined || !staysDuringDrain(service, task, node)) return host;
+    if (service === undefined || !staysDuringDrain(this.#draft, service, task, node)) return host;
     return new Host({ ...node, spec: { ...node.spec, Availability: "active" } }, host.load, host.number);
   }
 

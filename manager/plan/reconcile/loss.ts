@@ -75,7 +75,7 @@ function getLossReason(
   }
   // Leave the task running if the restart condition is `none`, because no task would replace it.
   if (task.spec.RestartPolicy?.Condition !== "none" && isBlockedByUnkillableTask(task, view)) return "down";
-  if (node.spec.Availability === "drain" && !staysDuringDrain(service, task, node))
+  if (node.spec.Availability === "drain" && !staysDuringDrain(view, service, task, node))
     return isImmediateDrain(node) ? "evicted" : "drained";
   if (task.crowded === true) return "crowded";
   const mustLeave = getEvacuationTime(task, node, service, view) <= now && !isStartingAsLastResort(task, node);

@@ -30,7 +30,7 @@ function getDesiredState(task: Task, { service, view }: ReconcileContext): Task[
   if (task.desiredState !== "ready") return task.desiredState;
   // A move or a restore may have begun while the node was pulling the image. The container would block that operation.
   const decision = admit(view, service, { kind: "run", slot: task.slot })?.decision;
-  const isDrained = node?.spec.Availability === "drain" && !staysDuringDrain(service, task, node);
+  const isDrained = node?.spec.Availability === "drain" && !staysDuringDrain(view, service, task, node);
   if (decision === "reject" || node?.status.state === "down" || isDrained) return "shutdown";
   const isPrepared = task.status.state === "ready" && getRun(task)?.awaitsClient !== true;
   return isPrepared && decision === undefined ? "complete" : "ready";

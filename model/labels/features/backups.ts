@@ -6,10 +6,11 @@ import { parseRetention, type Retention } from "../../backup/retention.ts";
 import type { Labels } from "../../cluster/meta.ts";
 import { getMode, type SharedSpec } from "../../service/service.ts";
 import type { ServiceSpec } from "../../service/spec.ts";
+import { isHostPath, listSpecMounts, normalizePath } from "../../volume/data-mount.ts";
 import { stackLabel } from "../affinity.ts";
 import type { LabelGroup } from "../registry.ts";
 import { type Cron, getNextRun, validateCron } from "../schedule.ts";
-import { getNodeVolumeSources, keepsVolumes, volumeAffinityLabel } from "../volume-affinity.ts";
+import { volumeAffinityLabel } from "../volume-affinity.ts";
 
 /** A service's backup settings, parsed from its labels. */
 export interface BackupPolicy {
@@ -140,9 +141,8 @@ function requireEligibleService(spec: ServiceSpec): void {
   if (mode.kind !== "replicated") throw invalid(`${subject}: only replicated services can be backed up`);
   if (mode.replicas > maxReplicas)
     throw invalid(`${subject}: a service with backups can have at most ${maxReplicas} replicas`);
-  if (getNodeVolumeSources(spec.TaskTemplate).length === 0)
-    throw invalid(`${subject}: the service has no named local volume to back up`);
-  if (!keepsVolumes(spec)) throw invalid(`${subject} cannot be combined with ${volumeAffinityLabel}=off`);
+  if (spec.Labels[volumeAffinityLabel] === "off")
+    throw invalid(`${subject} cannot be combined with ${volumeAffinityLabel}=off`);
   requireSafeStackName(spec, subject);
 }
 
@@ -188,16 +188,47 @@ function parseCommands(labels: Labels): BackupCommandSettings {
   };
 }
 
-/** Parses the list of volumes to back up. A volume name may omit the stack prefix, as it does in the compose file. */
+/**
+ * Parses the list of volumes to back up. A volume name may omit the stack prefix, as it does in the compose file. A path
+ * in the container selects a mount of any kind. Only a node can tell whether the image declares a volume there.
+ */
 function parseSources({ Labels: labels, TaskTemplate }: ServiceSpec): readonly string[] {
-  const sources = getNodeVolumeSources(TaskTemplate);
+  const mounts = listSpecMounts(TaskTemplate, labels);
+  const sources = [...new Set(mounts.map(({ name }) => name))];
   const names = labels[backupLabel.volumes]?.split(",").map((name) => name.trim());
   const selectedSources = names?.map((name) => {
+    if (name.startsWith("/"))
+      return mounts.find(({ target }) => target === normalizePath(name))?.name ?? normalizePath(name);
     const source = [name, `${labels[stackLabel]}_${name}`].find((candidate) => sources.includes(candidate));
     if (source !== undefined) return source;
     throw invalid(`label ${backupLabel.volumes}: "${name}" is not one of the local volumes ${sources.join(", ")}`);
   });
   return selectedSources === undefined ? sources : [...new Set(selectedSources)];
+}
+
+interface MountedVolume {
+  readonly source: string;
+  readonly path: string;
+}
+
+/** Returns those of a replica's data mounts that its backups contain. */
+export function selectBackupVolumes<Volume extends MountedVolume>(
+  spec: ServiceSpec,
+  volumes: readonly Volume[],
+): readonly Volume[] {
+  const sources = backupLabel.volumes in spec.Labels ? getBackupPolicy(spec)?.sources : undefined;
+  return volumes.filter(
+    ({ source, path }) => sources === undefined || sources.includes(source) || sources.includes(path),
+  );
+}
+
+/** Returns a volume that the backups should contain, and that is not among the replica's data mounts. */
+export function findUnmatchedSource(spec: ServiceSpec, volumes: readonly MountedVolume[]): string | undefined {
+  // A host path that was not selected by name may be a single file or shared storage.
+  const isRequired = (name: string): boolean => backupLabel.volumes in spec.Labels || !isHostPath(name);
+  return getBackupPolicy(spec)?.sources.find(
+    (name) => isRequired(name) && !volumes.some(({ source, path }) => source === name || path === name),
+  );
 }
 
 function parseCron(labels: Labels, label: string): Cron | undefined {

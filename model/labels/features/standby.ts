@@ -3,7 +3,7 @@ import { invalid } from "../../../base/error.ts";
 import type { Labels } from "../../cluster/meta.ts";
 import type { ServiceSpec } from "../../service/spec.ts";
 import type { LabelGroup } from "../registry.ts";
-import { getNodeVolumeSources, volumeAffinityLabel } from "../volume-affinity.ts";
+import { volumeAffinityLabel } from "../volume-affinity.ts";
 
 const standbyLabels = {
   /** The interval between refreshes of the standby copy, or `off`. */
@@ -38,7 +38,7 @@ export function getStandbyPolicy({ Labels }: { readonly Labels: Labels }): Stand
 }
 
 /** Throws INVALID if a standby label is invalid, or if the service's volumes could never be used on another node. */
-function validateStandby({ Labels, Mode, TaskTemplate }: ServiceSpec): void {
+function validateStandby({ Labels, Mode }: ServiceSpec): void {
   const { every, mode, maxPause, maxAge } = standbyLabels;
   if (Labels[every] === "off") return;
   if (Labels[every] === undefined) {
@@ -58,8 +58,6 @@ function validateStandby({ Labels, Mode, TaskTemplate }: ServiceSpec): void {
     throw invalid(`label ${every}: only supported for replicated services; remove the label`);
   if (Labels[volumeAffinityLabel] === "off")
     throw invalid(`label ${every} cannot be combined with ${volumeAffinityLabel}=off`);
-  if (getNodeVolumeSources(TaskTemplate).length === 0)
-    throw invalid(`label ${every}: the service has no named local volume; add a volume, or remove the label`);
 }
 
 function requireDuration(

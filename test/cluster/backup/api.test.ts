@@ -385,7 +385,12 @@ test("finds a node for the recovery of a deleted volume while an update is held"
 
 test("rejects a recovery onto a node that lacks the source of a bind mount", async () => {
   const { Spec, Version } = (await follower.request("GET", "/services/bank_postgres")).body;
-  Spec.TaskTemplate.ContainerSpec.Mounts.push({ Type: "bind", Source: "/absent/db.conf", Target: "/conf" });
+  Spec.TaskTemplate.ContainerSpec.Mounts.push({
+    Type: "bind",
+    Source: "/absent/db.conf",
+    Target: "/conf",
+    ReadOnly: true,
+  });
   await follower.request("POST", `/services/bank_postgres/update?version=${Version.Index}`, Spec);
   expect(await post("/services/bank_postgres/recover", {})).toMatchObject({
     status: 400,

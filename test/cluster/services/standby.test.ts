@@ -151,14 +151,13 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
 
   test("reports data outside the volumes until the user accepts leaving it", async () => {
     const uploads = `${world.cluster.directory}/uploads`;
-    fs.mkdirSync(uploads);
-    fs.writeFileSync(`${uploads}/photo`, "photo");
+    fs.writeFileSync(uploads, "photo");
     const update = await cli("service", "update", "--mount-add", `type=bind,source=${uploads},target=/uploads`, "db");
     expect(update.exitCode, update.stderr).toBe(0);
     await refresh();
     const { Copy } = await untilStatus((status) => status.Copy?.TaskError !== undefined);
     expect(Copy.TaskError).toContain("skein.volume-ignore=/uploads");
-    expect((await cli("node", "outage", "w1")).stdout).toContain("data outside the named volumes");
+    expect((await cli("node", "outage", "w1")).stdout).toContain("data that Skein cannot copy");
     await cli("service", "update", "--label-add", "skein.volume-ignore=/uploads", "db");
     await refresh({ error: "earlier failure" });
     await untilStatus(({ Error: error }) => error === undefined);

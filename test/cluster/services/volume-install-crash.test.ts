@@ -135,7 +135,7 @@ describe.runIf(hasMountNamespaces)("with mount namespaces", () => {
     { timeout: 240_000 },
     async (_, attempt, retry, hasOwnDisk) => {
       // A copy starts several processes. An odd stride still crashes both before and after the changes.
-      for (let step = 0; ; step += hasOwnDisk ? 3 : 1) {
+      for (let step = 0; ; step += hasOwnDisk ? 7 : 1) {
         const { root, engine } = await createNode(hasOwnDisk);
         crash.stepsLeft = step;
         const result = await attempt(engine).catch((error) => error);

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { omit } from "../../../base/collections.ts";
 import { abortable } from "../../../base/io/abortable.ts";
@@ -57,6 +57,7 @@ export class MemoryVolumeStore implements VolumeStore {
           name,
           content,
           ...this.#describeStack(name),
+          ...(name.startsWith("/") && statSync(name, { throwIfNoEntry: false })?.isFile() && { isFile: true }),
           ...(this.stagingNames.has(name) && { isStaging: true }),
           ...omit(await this.#getMetadata(name), ["lastRefresh"]),
         })),

@@ -276,6 +276,8 @@ describe("restore", () => {
         { Type: "volume", Source: "data", Target: "/data" },
         { Type: "volume", Source: "other", Target: "/other" },
         { Type: "bind", Source: "/srv/uploads", Target: "/uploads" },
+        { Type: "bind", Source: "/srv/db/", Target: "/db" },
+        { Type: "volume", Target: "/wal" },
         { Type: "bind", Source: "/srv/settings", Target: "/settings", ReadOnly: true },
         { Type: "bind", Source: "/run/skein/skein.sock", Target: "/docker.sock", ReadOnly: true },
       ],
@@ -284,12 +286,18 @@ describe("restore", () => {
     const plan = toScratchPlan(
       { name: "db", labels: { "traefik.enable": "true", "skein.secret-env": '["KEY"]' }, spec, networking, files: [] },
       "run",
-      [staged],
+      [
+        staged,
+        { name: "/srv/db", path: "/db", stagingName: "s2" },
+        { name: "db.1.wal", path: "/wal", stagingName: "s3" },
+      ],
     );
     expect(plan.spec.ContainerSpec.Mounts?.map(({ Source, Target }) => `${Source ?? ""}:${Target}`)).toEqual([
       "staging:/data",
       ":/other",
+      "s2:/db",
       "/srv/settings:/settings",
+      "s3:/wal",
     ]);
     expect(plan.labels).toEqual({ "skein.staging": "run", "skein.secret-env": '["KEY"]' });
     expect(plan.spec.ContainerSpec.Labels).not.toHaveProperty("skein.pid");

@@ -6,6 +6,7 @@ import { ipcLabel, pidLabel } from "../../../model/labels/container.ts";
 import { secretEnvLabel } from "../../../model/service/secret-env.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
+import { isHostPath, normalizePath } from "../../../model/volume/data-mount.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { ContainerStatus } from "../../container.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -82,7 +83,9 @@ export function toScratchPlan(plan: ContainerPlan, runId: string, volumes: reado
   const toScratchMounts = (mount: Mount): readonly Mount[] => {
     const { Type, Source = "", Target, ReadOnly, VolumeOptions } = mount;
     if (Type === "tmpfs") return [mount];
-    const staged = Type === "volume" ? volumes.find(({ name }) => name === Source) : undefined;
+    const staged = volumes.find(({ name }) => name === (Type === "bind" ? normalizePath(Source) : Source));
+    if (staged !== undefined && Type === "bind")
+      return [{ Type: "volume", Source: staged.stagingName, Target, ...(ReadOnly && { ReadOnly }) }];
     if (staged !== undefined) {
       const { DriverConfig: _, ...options } = VolumeOptions ?? {};
       return [{ ...mount, Source: staged.stagingName, VolumeOptions: options }];
@@ -90,6 +93,12 @@ export function toScratchPlan(plan: ContainerPlan, runId: string, volumes: reado
     if (Type !== "bind") return [{ Type: "volume", Target }];
     return ReadOnly === true && !/\.(sock|view)$/.test(Source) ? [mount] : [];
   };
+  // The spec does not name an anonymous volume, and may not even have a mount for it.
+  const anonymous = volumes.flatMap(({ name, path: Target, stagingName }): readonly Mount[] => {
+    const isInSpec = isHostPath(name) || Mounts.some(({ Source }) => Source === name);
+    return isInSpec || Target === undefined ? [] : [{ Type: "volume", Source: stagingName, Target }];
+  });
+  const others = Mounts.filter(({ Target = "" }) => anonymous.every((mount) => mount.Target !== normalizePath(Target)));
   const { [pidLabel]: _pid, [ipcLabel]: _ipc, ...containerOptions } = Labels;
   const secretEnvNames = plan.labels[secretEnvLabel];
   const { LogDriver: _logDriver, ...spec } = plan.spec;
@@ -99,7 +108,11 @@ export function toScratchPlan(plan: ContainerPlan, runId: string, volumes: reado
     labels: { [stagingLabel]: runId, ...(secretEnvNames !== undefined && { [secretEnvLabel]: secretEnvNames }) },
     spec: {
       ...spec,
-      ContainerSpec: { ...container, Labels: containerOptions, Mounts: Mounts.flatMap(toScratchMounts) },
+      ContainerSpec: {
+        ...container,
+        Labels: containerOptions,
+        Mounts: [...others.flatMap(toScratchMounts), ...anonymous],
+      },
     },
     networking: { dns: [], attachments: [] },
     files: plan.files,

@@ -18,6 +18,7 @@ import {
   mayBeMounted,
   mayHoldLocalData,
 } from "../../../../model/volume/copy-state.ts";
+import { isHostPath } from "../../../../model/volume/data-mount.ts";
 import { createUserLookup, findMountingTasks, getAvailability } from "../../../volume/copies.ts";
 import { describeStandbyOf, findRecoveryHint } from "../../../volume/recovery.ts";
 import type { ManagerBackend, ReadBackend } from "../../backend.ts";
@@ -186,7 +187,9 @@ function convertCopies(
       Content: copy.content,
       Stale: !attractsTasks(copy) || copy.isStaging === true,
       ...(!mayBeMounted(copy) && { [getReservation(copy) === undefined ? "Superseded" : "Reserved"]: true }),
-      ...(old?.expiry !== undefined && old.keptFor === undefined && { ExpiresAt: formatRfc3339(old.expiry.at) }),
+      ...(old?.expiry !== undefined &&
+        old.keptFor === undefined &&
+        !isHostPath(copy.name) && { ExpiresAt: formatRfc3339(old.expiry.at) }),
       Chosen: isChosenCopy(copy),
       ...(bytes !== undefined && { Size: bytes }),
       ...(copy.stack !== undefined && { Stack: copy.stack }),

@@ -13,7 +13,6 @@ import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel, requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
-import { keepsVolumes } from "../../../../model/labels/volume-affinity.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import { parseRunRequest } from "../../../../model/parse/backup/messages.ts";
@@ -28,6 +27,7 @@ import { findNode, findService } from "../../../api/rows.ts";
 import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { findLastNode, type Replica } from "../../../operations/replica.ts";
 import { selectRestoreSlot } from "../../../operations/slots.ts";
+import { followsVolumes } from "../../../volume/copies.ts";
 import { findRunNode } from "../backup-job.ts";
 import { planLoadJob, rejectMemberRecovery, requirePrimaryTask, selectBackupSlots } from "../primary.ts";
 import {
@@ -36,11 +36,11 @@ import {
   describeNewerCopies,
   describeOutdatedDestination,
   describeUnusedCopies,
-  findDumpSources,
   findLostCopies,
   findNodeObstacle,
   findRestoreNode,
   isDump,
+  isDumpAmbiguous,
   planRestoreJob,
   type RestoreInput,
 } from "../restore-plan.ts";
@@ -89,7 +89,7 @@ export async function handleVerify(manager: ManagerBackend, call: Call): Promise
   const result = await submitWithTimeout(manager, command, call.signal);
   const warnings = [
     verifyCommand === undefined && "without skein.backup.verify-command, only the restore is tested",
-    backups.some(isDump) && findDumpSources(service.spec) === undefined && describeAmbiguousDump(service.spec),
+    backups.some(isDump) && isDumpAmbiguous(service.spec) && describeAmbiguousDump(service.spec),
   ].filter((warning) => warning !== false);
   return respondWithRuns({ ...result, warnings });
 }
@@ -173,10 +173,8 @@ function describeEffects(view: View, input: RestoreInput): Effects & { readonly 
 
 function selectSlot(view: View, service: Service, requested: number | undefined): number {
   const { spec } = getServingService(service);
-  if (spec.Mode.Replicated === undefined || !keepsVolumes(spec))
-    throw precondition(
-      `service ${spec.Name} must be a replicated service with named local volumes, and volume affinity must be enabled`,
-    );
+  if (spec.Mode.Replicated === undefined || !followsVolumes(service))
+    throw precondition(`service ${spec.Name} must be a replicated service, and volume affinity must be enabled`);
   return selectRestoreSlot(view, service, requested);
 }
 

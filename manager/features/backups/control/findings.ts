@@ -11,6 +11,7 @@ import {
 } from "../../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { listCopiedMounts, omitCopiedData } from "../../../volume/copied-mounts.ts";
 import { getStorageByNode, isLocalDirectory } from "../known-repositories.ts";
 import { describeUnverifiedBackup } from "../verification.ts";
 import { findReplica, type StartedRun } from "./start-run.ts";
@@ -21,9 +22,12 @@ import { findReplica, type StartedRun } from "./start-run.ts";
  * policy remove a complete backup.
  */
 export function applyFindings(draft: Draft, run: StartedRun, report: JobReport): StartedRun {
-  const { outsideData = [], repositoryWarning, directory, commandError } = report;
+  const { repositoryWarning, directory, commandError } = report;
   const hasDumpError = run.kind === "backup" && commandError !== undefined;
-  const service = findReplica(draft, run)?.service;
+  const replica = findReplica(draft, run);
+  const service = replica?.service;
+  const mounts = replica === undefined ? [] : listCopiedMounts(draft, replica.service, replica.slot, run.nodeId);
+  const outsideData = omitCopiedData(report.outsideData ?? [], mounts);
   const spec = service?.spec ?? { Labels: {} };
   // A dump that is loaded into a running primary replaces no files, and each member has other files of its own.
   const otherFiles = service !== undefined && dumpsPrimary(service.spec) ? [] : (report.otherFiles ?? []);

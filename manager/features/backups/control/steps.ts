@@ -23,6 +23,7 @@ import {
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import { isLive } from "../../../../model/task/task.ts";
+import { getKeptVolumeName } from "../../../../model/volume/move-protocol.ts";
 import { hasStackPrefix } from "../../../authz/rbac/stack-owner.ts";
 import { abandonReleaseTasks } from "../../../operations/recovery.ts";
 import { listVolumes, type Replica } from "../../../operations/replica.ts";
@@ -210,7 +211,7 @@ export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replic
   const job: InstallJob = {
     kind: "install",
     volumes: previous.volumes.map(({ name, stagingName }) => {
-      return { name, stagingName, previousName: `${name}.before-${run.id}` };
+      return { name, stagingName, previousName: getKeptVolumeName(name, run.id) };
     }),
     ...(run.service?.stack !== undefined && { stack: run.service.stack }),
   };

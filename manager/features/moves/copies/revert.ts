@@ -9,6 +9,7 @@ import { describeConflict, findBlocker } from "../../../../model/operation/overl
 import type { RevertRequest } from "../../../../model/parse/volume-revert.ts";
 import { servesTasks } from "../../../../model/volume/copy-state.ts";
 import { getRestoredVolume } from "../../../../model/volume/move-protocol.ts";
+import { fromVolumeName, toVolumeName } from "../../../../model/volume/path-name.ts";
 import { permissionError } from "../../../authz/rbac/errors.ts";
 import { listReachableVolumes, requireOwnData } from "../../../authz/rbac/own-data.ts";
 import type { ClusterViews } from "../../../authz/rbac/visible-view.ts";
@@ -46,10 +47,10 @@ function listKeptTogether(
   const original = getRestoredVolume(command.name);
   if (original === undefined)
     throw createRevertError(command, 'specify a volume named VOLUME.before-ID from "skein volume ls"');
-  const suffix = command.name.slice(original.length);
+  const suffix = command.name.slice(toVolumeName(original).length);
   return [...view.volumes()]
     .filter(({ name, nodeId }) => nodeId === command.nodeId && name.endsWith(suffix))
-    .map((kept) => ({ kept, name: kept.name.slice(0, -suffix.length) }));
+    .map((kept) => ({ kept, name: fromVolumeName(kept.name.slice(0, -suffix.length)) }));
 }
 
 /** A revert undoes a restore, so the caller must be allowed to restore the services that mount the volumes. */

@@ -14,6 +14,7 @@ import {
   mayBeMounted,
   mayHoldLocalData,
 } from "../../../../model/volume/copy-state.ts";
+import { isHostPath } from "../../../../model/volume/data-mount.ts";
 import { getMissingMark } from "../../../../model/volume/mark.ts";
 import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../../model/volume/move-labels.ts";
@@ -148,6 +149,7 @@ class MovePlanner {
     const standby = moveId === undefined ? undefined : view.standby(moveId);
     if (standby !== undefined && getStandbyState(standby) === "installing") return never;
     if (moveId === undefined && old?.keptFor !== undefined) return this.#retryReturn(view.service(old.keptFor), now);
+    if (moveId === undefined && isHostPath(name)) return never; // Only a user deletes a host path.
     if (moveId === undefined ? expiresAt > now : movingServices.some(({ move }) => move?.id === moveId))
       return moveId === undefined ? expiresAt : never;
     if (getAvailability(view, copy) !== "available") return never;

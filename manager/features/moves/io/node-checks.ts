@@ -2,7 +2,7 @@ import { assertPresent } from "../../../../base/assert.ts";
 import { omit } from "../../../../base/collections.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { getHostname, getNodeName } from "../../../../model/node/description.ts";
+import { getHostname } from "../../../../model/node/description.ts";
 import type { NodeQuery } from "../../../../model/node/query.ts";
 import { outsideDataQuery } from "../../../../model/parse/node-queries.ts";
 import { getRequestedService, getServingService, isHeld } from "../../../../model/release/hold.ts";
@@ -59,7 +59,7 @@ async function findHostProblem(
   );
   if (obstacle !== undefined) return `${obstacle} first`;
   const report = await queryNode(from, outsideDataQuery, { serviceId: service.id, names });
-  return findOutsideDataProblem(service, report ?? { hasContainer: false, data: [] }, getNodeName(view, from));
+  return findOutsideDataProblem(view, service, { slot, from }, report ?? { hasContainer: false, data: [] });
 }
 
 /** Returns the service as its replicas run it, followed by the service as it will be once a held update continues. */

@@ -263,7 +263,7 @@ export class Refresh {
     const report = await runWithTimeout(port.clock, queryTimeoutMs, signal, (timeout) =>
       runQuery(port, from, { query: outsideDataQuery, request: { serviceId, names } }, timeout),
     );
-    const problem = report && findOutsideDataProblem(this.#service, report, getNodeName(port.view(), from));
+    const problem = report && findOutsideDataProblem(port.view(), this.#service, this.#standby, report);
     if (problem !== undefined) throw new Error(problem);
   }
 

@@ -6,13 +6,14 @@ import type { ServiceFailover } from "../../../../model/api/volume-responses.ts"
 import { createFastRepository } from "../../../../worker/features/backups/test/fast-repository.ts";
 import { docker, eventually, lab, skein } from "../../harness/cluster.ts";
 import { VolumeDisk } from "../volume-disk.ts";
-import { clientImage, databases } from "./databases.ts";
+import { clientImage, databases, drillCases, hostPath } from "./databases.ts";
 import { Drill, getJson } from "./drill.ts";
 import { buildDrillImage } from "./images.ts";
 import { stopDuringTransfer } from "./transfer.ts";
 
 /*
- * Takes five real databases through a backup, a verification, a restore, a move and a failover after a power cut. Each
+ * Takes five real databases through a backup, a verification, a restore, a move and a failover after a power cut. Two
+ * of them run a second time, on a host path and on an anonymous volume. Each
  * database has a standby copy and a client that keeps writing. The drills run concurrently, because they mostly wait
  * for Docker's default health check interval. All databases move to w2, which then loses power once, together with
  * w1, in the middle of a refresh of a copy on w1.
@@ -58,6 +59,7 @@ beforeAll(async () => {
   disks = [new VolumeDisk("w1", "ext4"), new VolumeDisk("w2", "xfs")];
   await Promise.all([...disks.map((disk) => disk.install("16G")), ensureImage(lab.host("m1"), client)]);
   await eventually("ready nodes", async () => !/Down|Unknown/.test(await docker("m1", "node", "ls")));
+  for (const host of ["m1", "w1"]) await lab.exec(host, ["mkdir", hostPath]);
   mkdirSync(`${directory}/target`);
   const key = await skein("m1", "backup", "target", "add", "--allow-local", "offsite", `${directory}/target`);
   writeFileSync(`${directory}/backup.key`, key);
@@ -68,10 +70,10 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test.concurrent.for(databases)(
+test.concurrent.for(drillCases)(
   "$name keeps its data and its client through every step",
   async (database, { expect }) => {
-    const drill = new Drill(database, 18_000 + databases.indexOf(database), expect);
+    const drill = new Drill(database, 18_000 + drillCases.indexOf(database), expect);
     const { service } = drill;
 
     async function createRepository(): Promise<void> {

@@ -137,3 +137,18 @@ export const databases: readonly Database[] = [
     },
   },
 ];
+
+/** A drill of a database whose data is on one kind of mount. Its name is the name of its stack. */
+export interface DrillCase extends Database {
+  readonly image: string;
+}
+
+/** Each lab host has its own /opt, which is on another file system than its volumes. */
+export const hostPath = "/opt/drill-data";
+
+export const drillCases: readonly DrillCase[] = databases.flatMap((database) => {
+  const plain = { ...database, image: `drill-${database.name}` };
+  const onHostPath = { ...plain, name: "path", mounts: [`${hostPath}:/var/lib/postgresql/data`] };
+  const anonymous = { ...plain, name: "anonymous", mounts: [] };
+  return [plain, ...(database.name === "postgres" ? [onHostPath] : database.name === "mariadb" ? [anonymous] : [])];
+});

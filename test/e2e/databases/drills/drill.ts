@@ -4,7 +4,7 @@ import { tryGetJson } from "../../../../deploy/tools/unix-http.ts";
 import { until } from "../../../../deploy/tools/until.ts";
 import type { StandbyStatus } from "../../../../model/api/volume-responses.ts";
 import { lab } from "../../harness/cluster.ts";
-import type { Database } from "./databases.ts";
+import type { DrillCase } from "./databases.ts";
 
 /** A write that the database has acknowledged. */
 interface Ack {
@@ -28,13 +28,13 @@ export function getJson<Body>(path: string): Promise<Body | undefined> {
 /** The stack of one database and its client (see client.py). */
 export class Drill {
   readonly service: string;
-  readonly #database: Database;
+  readonly #database: DrillCase;
   readonly #port: number;
   readonly #expect: ExpectStatic;
   readonly #createdAt = Date.now();
   #clientStartedAt: number | undefined;
 
-  constructor(database: Database, port: number, expect: ExpectStatic) {
+  constructor(database: DrillCase, port: number, expect: ExpectStatic) {
     this.service = `${database.name}_db`;
     this.#database = database;
     this.#port = port;
@@ -42,9 +42,9 @@ export class Drill {
   }
 
   async deploy(directory: string): Promise<void> {
-    const { name, mounts, healthCheck, backup, url } = this.#database;
+    const { name, image, mounts, healthCheck, backup, url } = this.#database;
     const db = {
-      image: `drill-${name}`,
+      image,
       volumes: [...mounts, "/etc/localtime:/etc/localtime"],
       healthcheck: { test: healthCheck },
       // Five databases share the CPUs and the disk of this host, so a pause can be longer than on a server.
@@ -56,7 +56,9 @@ export class Drill {
       ports: [`${this.#port}:8000`],
       deploy: { placement: { constraints: ["node.role == manager"] } },
     };
-    const volumes = Object.fromEntries(mounts.map((mount) => [mount.split(":")[0], {}]));
+    const volumes = Object.fromEntries(
+      mounts.filter((mount) => !mount.startsWith("/")).map((mount) => [mount.split(":")[0], {}]),
+    );
     writeFileSync(`${directory}/${name}.yml`, JSON.stringify({ services: { db, client }, volumes }));
     await this.run(`stack deploy --resolve-image never -c ${directory}/${name}.yml ${name}`);
   }

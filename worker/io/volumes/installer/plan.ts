@@ -42,7 +42,6 @@ export async function planInstallation(engine: Engine, replacements: readonly Re
       await engine.createVolume(name, labels);
       createdVolumes.push(name);
     }
-    if (isHostPath(name)) await mkdir(name, { recursive: true });
     const volume = await requireLocalVolume(engine, name);
     const user = volume.users.find(({ state }) => state === "running");
     if (user !== undefined)
@@ -53,7 +52,6 @@ export async function planInstallation(engine: Engine, replacements: readonly Re
     "volume" in place ? (await open(place.volume, labels)).directory : place.directory;
   const planSwap = async ({ name, from, keepIn, labels, isNewCopy }: Replacement): Promise<Swap> => {
     const staged = from && (await locate(from));
-    await requireReplaceablePath(engine, name);
     const volume = await open(name, omit(labels, [movedByLabel]));
     const current = volume.directory;
     await requireNoNestedMounts(name, current);
@@ -86,6 +84,9 @@ export async function planInstallation(engine: Engine, replacements: readonly Re
     };
   };
   const listVolumes = (place: Place | undefined) => (place !== undefined && "volume" in place ? [place.volume] : []);
+  for (const { name } of replacements) await requireReplaceablePath(engine, name);
+  // Creating a nested path later would change the path above it after that path has been planned.
+  for (const { name } of replacements) if (isHostPath(name)) await mkdir(name, { recursive: true });
   const swaps: Swap[] = [];
   try {
     for (const replacement of replacements) swaps.push(await planSwap(replacement));

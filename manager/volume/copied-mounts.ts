@@ -1,0 +1,35 @@
+import type { NodeId } from "../../base/id.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { volumeId } from "../../model/cluster/volume.ts";
+import type { OutsideData } from "../../model/service/outside-data.ts";
+import type { ConfiguredService } from "../../model/service/service.ts";
+import { type DataMount, isHostPath, isScratchPath, normalizePath } from "../../model/volume/data-mount.ts";
+import { listDataMounts } from "./replicas.ts";
+
+/* Decides which of a replica's mounts a backup, a standby copy or a move contains. */
+
+/** Returns all data mounts, with the names that they have on that node, except single files and shared storage. */
+export function listCopiedMounts(
+  view: View,
+  service: ConfiguredService,
+  slot: number,
+  nodeId: NodeId,
+): readonly DataMount[] {
+  // Only the node with the data has reported what a host path is.
+  const source = view.replica(service.id, slot)?.nodeId ?? nodeId;
+  return listDataMounts(view, service, slot, nodeId).filter(({ name }) => isCopied(view, source, name));
+}
+
+export function isCopied(view: View, source: NodeId, name: string): boolean {
+  const copy = isHostPath(name) ? view.volume(volumeId(source, name)) : undefined;
+  return copy?.isFile !== true && copy?.content !== "remote";
+}
+
+/** A node reports all files outside the named volumes. This function removes those that are copied, and caches. */
+export function omitCopiedData(data: readonly OutsideData[], mounts: readonly DataMount[]): readonly OutsideData[] {
+  return data.filter(({ kind, path }) => {
+    if (kind === "anonymous-volume" && isScratchPath(path)) return false;
+    const isMount = kind === "anonymous-volume" || kind === "bind-mount";
+    return !isMount || mounts.every(({ target }) => target !== normalizePath(path));
+  });
+}
