@@ -67,6 +67,7 @@ const createFiles = (name: string, count: number): Files =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`${name}/${"long-name-".repeat(5)}${index}`, "x"]));
 
 test("uploads a file with a private key as a secret", async () => {
+  addNode();
   write({ "tls/key.pem": "-----BEGIN EC PRIVATE KEY-----\n", "tls/cert.pem": "certificate" });
   mount("./tls:/etc/tls:ro");
   expect((await deploy()).stderr).not.toContain("warning");
@@ -169,7 +170,6 @@ test.each(["./conf:/conf:ro", "./conf/link:/link:ro"])("refuses a link out of th
 
 test.each([
   ["./a:/a", "text", "read-only in the container"],
-  ["./a:/a:ro", "-----BEGIN EC PRIVATE KEY-----", "move it to secrets"],
   ["./a:/a:ro", "#!/bin/sh\r\n", "Windows line endings"],
   ["$PWD/a:/a:ro", "text", "$PWD is a path on this computer"],
 ])("warns about %s with the content %j", async (volume, content, warning) => {

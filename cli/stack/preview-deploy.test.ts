@@ -17,9 +17,10 @@ const getSpec = (name: string) => cluster.world.state.serviceByName(name)?.spec;
 const getPreview = (stack = "shop--pr42") => cluster.world.state.stack(stack)?.preview;
 const pipeline: Caller = { name: "pr", role: "deploy", stacks: ["shop--*"] };
 const dayMs = 86_400_000;
+const ownSecret = "secrets: { key: { file: preview.key } }";
 
 /** `web` holds further keys of the service, and `rest` further top-level keys. */
-function writePreviewFile(web = "", rest = "secrets: { key: { file: preview.key } }"): void {
+function writePreviewFile(web = "", rest = ownSecret): void {
   const route = web.includes("x-skein") ? "" : `x-skein: { http: { host: "\${SKEIN_PREVIEW}.preview.example.com" } },`;
   write("compose.preview.yml", `services: { web: { ${route} ${web} } }\n${rest}`);
 }
@@ -163,7 +164,7 @@ describe("isolation", () => {
   });
 
   test("accepts a volume that is named after its service", async () => {
-    writePreviewFile("", 'volumes: { data: { name: "{{.Service.Name}}-{{.Task.Slot}}" } }');
+    writePreviewFile("", `${ownSecret}\nvolumes: { data: { name: "{{.Service.Name}}-{{.Task.Slot}}" } }`);
     const { exitCode, stderr } = await deploy("--dry-run --preview pr42");
     expect(exitCode, stderr).toBe(0);
   });
@@ -284,7 +285,7 @@ secrets: { key: { name: !reset null } }`,
 
   test("rejects a shared network only in a preview with production's data", async () => {
     await run("network create --driver overlay --label skein.stack=shop--* mail");
-    writePreviewFile("networks: [mail]", "networks: { mail: { external: true } }");
+    writePreviewFile("networks: [mail]", `${ownSecret}\nnetworks: { mail: { external: true } }`);
     expect(await deploy("--preview pr43")).toMatchObject({ exitCode: 0 });
     expect((await deploy("--preview pr42 --from-backup")).stderr).toContain(
       "network mail would let other previews reach",

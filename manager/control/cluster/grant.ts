@@ -52,7 +52,7 @@ export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, contex
   const isRenewal = existing !== undefined && includesPermissions(grant, existing);
   const renewal = isRenewal && { renewedIds: [...(existing.renewedIds ?? []), existing.id].slice(-renewedIdsMax) };
   const use = expiresWhenUnused(grant) && { lastUsedAt: context.now };
-  draft.put("grant", { ...grant, ...renewal, ...use, id, meta: newMeta(context.now) });
+  draft.put("grant", { ...use, ...grant, ...renewal, id, meta: newMeta(context.now) });
   return {
     id,
     warnings: [...(existing === undefined ? [] : [formatReplacedWarning(existing)]), ...listPipelineWarnings(grant)],

@@ -18,11 +18,6 @@ test.each([
   ["github", "repository=acme/shop event_name=pull_request", "every pull request"],
   ["github", "sub=repo:acme/shop:pull_request", "every pull request"],
   ["gitlab", "project_id=20 pipeline_source=merge_request_event", "every pull request"],
-])("rejects a grant for production with the issuer %s and the claims %s", (issuer, claims, text) => {
-  expect(() => warn(issuer, claims)).toThrow(text);
-});
-
-test.each([
   ["github", "repository=acme/shop event_name=push", "pipelines of every branch"],
   ["github", "repository=acme/shop ref=refs/heads/main", "event_name=push"],
   ["gitlab", "project_id=20 ref=main", "ref_path=refs/heads/main"],

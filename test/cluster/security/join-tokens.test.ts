@@ -42,7 +42,9 @@ test("replaces the standard tokens when a node is removed, and keeps a token for
     await read("manager"),
     await read("--expires", "1h", "worker"),
   ];
-  expect(await runOn(m1, "node", "rm", "--force", "--yes", w1.name)).toMatchObject({ exitCode: 0 });
+  expect(await runOn(m1, "node", "rm", "--force", "--yes", w1.node.state().nodeId ?? "")).toMatchObject({
+    exitCode: 0,
+  });
   expect([await join("a", worker), await join("b", manager)]).toEqual([400, 400]);
   expect([await join("c", lasting), await join("d", await read("worker"))]).toEqual([200, 200]);
   await read("--rotate", "worker");
