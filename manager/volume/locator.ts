@@ -41,6 +41,7 @@ import {
   formatOtherCopyHint,
   formatSplitVolumesHint,
 } from "./hints.ts";
+import { listUnsearchedPaths } from "./path-search.ts";
 import { explainRestoredReplica, formatLostDataHint } from "./recovery.ts";
 import { holdsReplica } from "./replicas.ts";
 import { listVolumeGroupNodes } from "./volume-groups.ts";
@@ -78,6 +79,7 @@ const anyNodeLocation: VolumeLocation = { kind: "anywhere", listPreferred: () =>
  */
 export class VolumeLocator {
   readonly #view: View;
+  readonly #row: Service;
   readonly #service: ConfiguredService;
   readonly #spec: TaskSpec;
   readonly #slotCount: number;
@@ -91,6 +93,7 @@ export class VolumeLocator {
 
   constructor(view: View, service: Service, spec: TaskSpec) {
     this.#view = view;
+    this.#row = service;
     const serving = getServingService(service);
     this.#service = { ...serving, spec: { ...serving.spec, TaskTemplate: spec } };
     this.#spec = spec;
@@ -112,6 +115,9 @@ export class VolumeLocator {
     if (lastNodeLocation !== undefined) return lastNodeLocation;
     const reportWait = this.#awaitReports();
     if (reportWait !== undefined) return reportWait;
+    const paths = listUnsearchedPaths(this.#view, this.#row);
+    if (paths.length > 0)
+      return { kind: "wait", reason: `searching the nodes for ${formatShortList(paths)}`, isBrief: true };
     const exclusiveVolumes = volumes.filter(({ isExclusive, withData }) => isExclusive && withData.length > 0);
     if (exclusiveVolumes.length > 0) return this.#locateExclusiveVolumes(exclusiveVolumes, slot);
     if (this.#slotCount <= 1) return this.#locateNewVolumes(volumes, slot, lastNodeId);

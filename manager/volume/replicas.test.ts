@@ -232,7 +232,7 @@ test("refuses a mount that would hide an anonymous volume, unless it mounts that
         spec: next,
         registryAuthFrom: "spec",
         rollback: false,
-        accept: [],
+        by: "admin",
       },
     ]).results[0];
   };

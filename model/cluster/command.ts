@@ -173,6 +173,13 @@ export type CoreCommand =
   | { readonly kind: "removeConfig"; readonly id: ConfigId }
   /** Issued by the leader when a node replies with its list of volumes. */
   | { readonly kind: "reportVolumes"; readonly nodeId: NodeId; readonly inventory: VolumeInventory }
+  /** Issued by the leader after it has searched the nodes for a new service's host paths. */
+  | {
+      readonly kind: "recordHostPaths";
+      readonly id: ServiceId;
+      readonly paths: readonly string[];
+      readonly nodes: readonly { readonly nodeId: NodeId; readonly found: readonly string[] }[];
+    }
   | { readonly kind: "useVolume"; readonly name: string; readonly nodeId: NodeId; readonly allowEmpty: boolean }
   | { readonly kind: "forgetVolume"; readonly name: string; readonly nodeId: NodeId }
   /** Creates an access grant, or replaces the existing grant with the same name. */

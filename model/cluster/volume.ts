@@ -116,6 +116,8 @@ export interface VolumeInventory {
   readonly isPartial?: boolean;
   /** The staging volumes of moves and restores. The leader records only leftovers. */
   readonly staging?: readonly ReportedVolume[];
+  /** True if the node reports host paths, and can search for them. */
+  readonly hasHostPaths?: boolean;
   /** The IDs of the standbys that have files on the node. */
   readonly standbyIds?: readonly string[];
   /** Set by the leader on an empty inventory that takes the place of a report that did not arrive in time. */

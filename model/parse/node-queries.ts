@@ -148,3 +148,6 @@ export const backupUnlockQuery = new NodeQuery<RepositoryAccess, void>("backupUn
 export const backupStateQuery = new NodeQuery<StateChunk, void>("backupState", ignoreReply);
 export const backupDirectoryQuery = new NodeQuery<DirectoryQuery, DirectoryInfo>("backupDirectory", parseDirectoryInfo);
 export const backupFilesQuery = new NodeQuery<FilesQuery, FilesReply>("backupFiles", parseFilesReply);
+
+/** Returns those of the host paths that are local directories with files. */
+export const filledPathsQuery = new NodeQuery<readonly string[], readonly string[]>("filled-paths", parseStrings);

@@ -54,6 +54,7 @@ const inventory = objectSchema<InventoryReply["inventory"]>(
     volumes: list(volume, maxVolumesPerNode),
     staging: list(volume, maxVolumesPerNode),
     isPartial: flag,
+    hasHostPaths: flag,
     standbyIds: list(name, maxStandbysPerNode),
   },
   { defaults: emptyInventory },

@@ -65,6 +65,8 @@ export interface Service {
   readonly jobLastExecution?: Instant;
   /** The run state of a scheduled job. */
   readonly runs?: JobRuns;
+  /** The host paths for which the leader has searched the nodes before the first task. */
+  readonly searchedPaths?: readonly string[];
   /** The current or most recent move of the service's volumes to another node. */
   readonly move?: VolumeMove;
   readonly failover?: Failover;

@@ -3,6 +3,7 @@ import { parseForgetVolume, parseUseVolume } from "../../api/routes/skein/cluste
 import { describeTargetNode } from "../audit/describe.ts";
 import { passGate } from "../gate/gate.ts";
 import { listForgottenData } from "../gate/removals.ts";
+import { recordHostPaths } from "../host-paths.ts";
 import { forgetVolume, reportVolumes, useVolume } from "../volume.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
@@ -41,4 +42,5 @@ export const volumeCommands = {
     },
   },
   reportVolumes: { access: "admin", audit: "none", apply: reportVolumes },
+  recordHostPaths: { access: "admin", audit: "none", apply: recordHostPaths },
 } satisfies Partial<CoreCommandTable>;

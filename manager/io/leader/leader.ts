@@ -55,6 +55,7 @@ import { FullDiskGuard, getRaftLogDiskChanges, isHealthy } from "../membership/f
 import { getNextMembershipAction, type MembershipAction, UnknownMembers } from "../membership/reconcile.ts";
 import { StalledLogDetector } from "../membership/stalled-logs.ts";
 import type { Store } from "../store.ts";
+import { createPathSearchController } from "../volumes/path-search.ts";
 import { createReleasedVolumeController } from "../volumes/released-volumes.ts";
 import { createVolumeReportController } from "../volumes/volume-collector.ts";
 import { AsyncQueue } from "./async-queue.ts";
@@ -409,6 +410,7 @@ export class Leader implements ManagerBackend {
     const port = this.#createPort();
     this.#controllers = new ControllerRuntime(port, [
       createVolumeReportController(port),
+      createPathSearchController(port),
       createReleasedVolumeController(port),
       ...this.#options.features.flatMap(({ createControllers }) => createControllers?.(port) ?? []),
     ]);

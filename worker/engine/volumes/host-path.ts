@@ -1,4 +1,5 @@
 import { readFile, realpath, stat } from "node:fs/promises";
+import { inspectContent } from "./directory.ts";
 
 /** `shared`: on a network file system, or a socket or device, so that the path is not this node's data. */
 export type HostPathKind = "directory" | "file" | "shared" | "missing";
@@ -16,6 +17,16 @@ export async function inspectHostPath(path: string, mountInfo = "/proc/self/moun
     // An unreadable path may have data.
     return ["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "") ? "missing" : "directory";
   }
+}
+
+/** Returns the local directories that are not empty. */
+export async function listFilledPaths(paths: readonly string[]): Promise<readonly string[]> {
+  const filled: string[] = [];
+  for (const directory of paths) {
+    if ((await inspectHostPath(directory)) !== "directory") continue;
+    if ((await inspectContent({ driver: "local", options: {}, directory })) === "data") filled.push(directory);
+  }
+  return filled;
 }
 
 const networkTypes =

@@ -11,9 +11,15 @@ import {
   type VolumeUsage,
 } from "../../../model/cluster/volume.ts";
 import type { Topics } from "../../../model/node/query.ts";
-import { volumeListQuery, volumeMarkQuery, volumeUsageQuery } from "../../../model/parse/node-queries.ts";
+import {
+  filledPathsQuery,
+  volumeListQuery,
+  volumeMarkQuery,
+  volumeUsageQuery,
+} from "../../../model/parse/node-queries.ts";
 import { maxStandbysPerNode } from "../../../model/volume/standby-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { listFilledPaths } from "../../engine/volumes/host-path.ts";
 import type { Log } from "../log.ts";
 
 interface VolumeReporterOptions {
@@ -34,6 +40,7 @@ const measureTimeoutMs = 8_000;
 export class VolumeReporter {
   readonly topics: Topics = {
     ...volumeListQuery.handle((known) => this.#poll(known)),
+    ...filledPathsQuery.handle(listFilledPaths),
     ...volumeUsageQuery.handle((request) => this.#measure(request)),
     ...volumeMarkQuery.handle(({ name, mark }) => this.#options.engine.volumeStore.writeMark(name, mark)),
   };
@@ -128,6 +135,7 @@ function buildInventory(storeId: string, all: readonly ReportedVolume[]): Volume
   const staging = others.filter(({ isStaging }) => isStaging === true);
   return {
     ...inventory,
+    hasHostPaths: true,
     ...(standbyIds.length > 0 && { standbyIds: standbyIds.slice(0, maxStandbysPerNode) }),
     ...(staging.length > 0 && { staging: limitVolumes(storeId, staging).volumes }),
   };
