@@ -9,7 +9,6 @@ import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/no
 import { getTaskRegistryAuth } from "../../model/release/hold.ts";
 import { getAuthForImage } from "../../model/service/registry-auth.ts";
 import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
-import { isSame } from "../../model/service/spec-equality.ts";
 import { getPreviewId } from "../../model/stack/preview.ts";
 import {
   type AssignmentItem,
@@ -40,7 +39,11 @@ export class ItemCache {
 
   task(task: Task, registryAuth: string | undefined, data?: TaskData): TaskItem {
     const cached = this.#tasks.get(task);
-    if (cached !== undefined && cached.registryAuth === registryAuth && isSame(cached.item.data, data))
+    if (
+      cached !== undefined &&
+      cached.registryAuth === registryAuth &&
+      JSON.stringify(cached.item.data) === JSON.stringify(data)
+    )
       return cached.item;
     const auth = registryAuth && getAuthForImage(registryAuth, task.spec.ContainerSpec.Image);
     const item = { ...buildTaskItem(task, auth), ...(data && { data }) };

@@ -8,7 +8,6 @@ import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import { KeyedQueue } from "../../base/io/keyed-queue.ts";
 import { hasHttpRoutePort } from "../../model/http/route-ports.ts";
-import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import {
@@ -20,6 +19,7 @@ import {
 } from "../../model/task/assignment.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import { exitedOnItsOwn, isTerminal } from "../../model/task/task.ts";
+import { hasDataMounts } from "../../model/volume/data-mount.ts";
 import type { UsedVolume } from "../../model/volume/used-volume.ts";
 import { changesTraffic, getActiveAssignments, isReportedDown } from "../active-assignments.ts";
 import type { ContainerStatus } from "../container.ts";
@@ -603,7 +603,8 @@ class WorkerImpl implements Worker {
     record.version = this.#version;
     // After a power failure, outdated terms could restart the task on data that has been moved since.
     const terms = record.context.item?.localRestart;
-    if (terms !== undefined && hasNodeVolumes(item.spec) && !isDeepStrictEqual(terms, item.localRestart))
+    const hasData = hasDataMounts(item) || (item.data?.anonymousVolumes?.length ?? 0) > 0;
+    if (terms !== undefined && hasData && !isDeepStrictEqual(terms, item.localRestart))
       void this.#logSaveFailure(this.#store.save());
     record.update({ item, isUnassigned: false });
     this.#connectedContainerWatcher.watch(record);
