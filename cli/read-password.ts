@@ -1,3 +1,4 @@
+import { decodeText } from "../client/text/encoding.ts";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { CliError } from "../client/error.ts";
@@ -6,7 +7,7 @@ import { readStdin } from "./read-limited.ts";
 
 /** Reads a line from the terminal without echo, or the first line of piped input. */
 export async function readPassword(prompt: string, terminal: Terminal, signal: AbortSignal): Promise<string> {
-  if (!process.stdin.isTTY) return ((await readStdin()).toString("utf8").split("\n")[0] ?? "").trim();
+  if (!process.stdin.isTTY) return (decodeText(await readStdin(), "stdin").split("\n")[0] ?? "").trim();
   terminal.print(prompt);
   // Discard readline's output, which would echo the password.
   const discardedOutput = new Writable({ write: (_chunk, _encoding, done) => done() });

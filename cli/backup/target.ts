@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { getErrorMessage } from "../../base/error.ts";
 import { ApiError } from "../../client/api/api.ts";
+import { decodeText } from "../../client/text/encoding.ts";
 import { CliError } from "../../client/error.ts";
 import { optionalField } from "../../client/text/strings.ts";
 import type { TargetRequest, TargetSummary } from "../../model/backup/api.ts";
@@ -188,7 +189,7 @@ function readSettings(values: FlagValues<typeof settingFlags>, { directory }: Co
   const readFlagFile = (flag: "secret-key-file" | "ca-cert" | "ssh-key" | "known-hosts"): string | undefined => {
     const file = values[flag];
     try {
-      return file && readFileLimited(resolve(directory, file), file).toString().trim();
+      return file && decodeText(readFileLimited(resolve(directory, file), file), file).trim();
     } catch (error) {
       throw new CliError(`failed to read --${flag} ${file}: ${getErrorMessage(error)}`);
     }

@@ -38,7 +38,7 @@ export async function buildStack(context: Context, loaded: LoadResult, options: 
   const builds = mergeBuilds(selected);
   for (const build of builds) checkBuild(build, compose);
   throwIfErrors(loaded.diagnostics);
-  // Each build that was skipped without --no-build has printed a warning.
+  // Each build that was skipped without --no-build has printed a note.
   if (!options.skipsBuild) enforceStrict(options, declared.length - selected.length);
   const images = new Map<string, BuiltImage>();
   if (builds.length === 0) return images;
@@ -80,8 +80,8 @@ function shouldBuild(
   { name, section, isNamed, locate }: ImageBuild,
   { skipsBuild, stored }: BuildOptions & { readonly stored: readonly ImageSummary[] },
 ): boolean {
+  const isStored = stored.some(({ Tags }) => Tags.includes(name));
   if (skipsBuild) {
-    const isStored = stored.some(({ Tags }) => Tags.includes(name));
     if (!isNamed && !isStored)
       addError(locate(), `the cluster has no image ${name}: deploy without --no-build to build and push it`);
     return false;
@@ -90,8 +90,9 @@ function shouldBuild(
   if (missingPath === undefined) return true;
   const cause = `${missingPath} does not exist`;
   const fix = "correct the path, or use --no-build to keep the pushed image";
-  if (isNamed)
-    terminal.warn(`warning: ${formatLocation(locate())} ${name} will be deployed without being rebuilt: ${cause}\n`);
+  // A pushed image has the code of an earlier build. Any other named image comes from its registry, as in Docker Compose.
+  if (isNamed && !isStored)
+    terminal.warn(`note: ${formatLocation(locate())} ${name} is pulled instead of built: ${cause}\n`);
   else addError(locate(), `cannot build ${name}, because ${cause}: ${fix}`);
   return false;
 }

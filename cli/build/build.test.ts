@@ -166,7 +166,7 @@ describe("stack deploy", () => {
     const stderr =
       flags.length > 0
         ? ""
-        : expect.stringMatching(/^warning: compose.yml:1:\d+ app:1 will be deployed without being rebuilt/);
+        : expect.stringMatching(/^note: compose.yml:1:\d+ app:1 is pulled instead of built/);
     expect(await deploy(...flags)).toMatchObject({ exitCode: 0, stderr });
     expect({ image: getImage("web"), calls: docker.takeCalls() }).toEqual({ image: "app:1", calls: [] });
 

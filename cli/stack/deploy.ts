@@ -96,7 +96,7 @@ export const deploy = command({
       stack,
       compose,
       disabled,
-      strayKeyServices: loaded.strayKeyServices,
+      writtenName: loaded.writtenName,
       variables: listVariableUses(Object.keys(compose.services ?? {}), loaded.diagnostics),
       plan,
       options: values,

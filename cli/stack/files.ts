@@ -1,4 +1,3 @@
-import { isUtf8 } from "node:buffer";
 import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { getPreviewStack, previewFileName } from "../../base/preview.ts";
@@ -53,7 +52,7 @@ export async function loadFiles(
   const files: { name: string; path: string; text: string }[] = [];
   for (const name of preview === undefined ? names : withPreviewFile(names, directory, projectDirectory)) {
     const path = resolve(directory, name);
-    const text = name === "-" ? decodeText(await readStdin()) : readText(path);
+    const text = name === "-" ? decodeText(await readStdin(), "stdin") : readText(path);
     if (text === undefined) throw new CliError(`${name}: no such file`);
     files.push({ name: name === "-" ? "stdin" : name, path, text });
   }
@@ -152,14 +151,7 @@ export function createDataReader(directory: string): (path: string) => string {
 
 function readText(path: string): string | undefined {
   const content = readOptionalFile(path, path);
-  if (content === undefined) return undefined;
-  const text = decodeText(content);
-  // A damaged character is harmless in a comment, but hard to find in a password.
-  const index = isUtf8(content)
-    ? -1
-    : text.split(/\r\n?|\n/).findIndex((line) => line.split(/(?:^|\s)#/)[0]?.includes("\uFFFD"));
-  if (index >= 0) throw new CliError(`${path}:${index + 1}: the line is not valid UTF-8: save the file as UTF-8`);
-  return text;
+  return content && decodeText(content, path);
 }
 
 /**

@@ -79,9 +79,7 @@ test("a dry run predicts the outcome of a deploy", async () => {
     "create config shop_site.3: new content",
     // The history keeps the first version.
   ]);
-  expect(await deploy({ ...other, networks: { default: { internal: true } } }, "--dry-run")).toContain(
-    "keep network shop_default: differs from the file, but networks cannot be changed",
-  );
+  await expect(deploy({ ...other, networks: { default: { internal: true } } })).rejects.toThrow("differs from the file in internal");
   await expect(deploy(shop({ deploy: { mode: "global" } }), "--dry-run")).rejects.toThrow("from replicated to global");
 });
 
@@ -154,7 +152,7 @@ test.each([
   const file = (network) => ({ ...shop(), networks: { default: network } });
   await deploy(file(before));
   expect(await deploy(file(before), "--dry-run")).toContain("keep network shop_default");
-  expect((await deploy(file(after), "--dry-run"))[1]).toContain("differs from the file");
+  await expect(deploy(file(after), "--dry-run")).rejects.toThrow("differs from the file");
 });
 
 test("a read-only user can export a stack, but sensitive values are hidden", async () => {
@@ -165,7 +163,7 @@ test("a read-only user can export a stack, but sensitive values are hidden", asy
   await expect(deploy(file, "--dry-run")).rejects.toThrow("--dry-run requires the deploy role");
 });
 
-test("a deploy warns that an existing network will not be encrypted", async () => {
+test("a deploy fails if an existing network would not be encrypted", async () => {
   const warnings = async (network) => {
     writeFileSync(join(directory, "compose.yml"), JSON.stringify({ ...shop(), networks: { default: network } }));
     return (await skein(["stack", "deploy", "-d", "--resolve-image=never", "shop"], { host: cluster.host, directory }))

@@ -107,7 +107,6 @@ test.each([
     `${base}<<<<<<< HEAD\n    user: a\n=======\n    user: b\n>>>>>>> main\n`,
     "4:1 not valid YAML: found a Git merge conflict",
   ],
-  ["two documents", `${base}---\n${base}`, "4:1 the file has several YAML documents"],
   ["UTF-16 without a byte order mark", Buffer.from(base, "utf16le"), "save it as UTF-8"],
   ["an empty file", "", "1:1 the file is empty"],
   ["a file with only comments", "# services:\n\n", "1:1 the file is empty or has only comments"],
@@ -124,18 +123,9 @@ test("accepts Markdown code fences and no-break spaces inside values", async () 
   expect(service).toMatchObject({ labels: { a: "5\u00a0km", b: "\u00a0", c: "```\nx:\u00a0y\n" } });
 });
 
-test.each([
-  ["UTF-16LE", (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le")],
-  ["UTF-16BE", (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
-])("reads compose and .env files that are encoded as %s", async (_, encode) => {
-  expect(await webService(encode(web("user: $WHO")), { ".env": encode("WHO=me\r\n") })).toMatchObject({ user: "me" });
-});
-
-test("rejects a Latin-1 value in .env, but accepts a Latin-1 comment", async () => {
-  const toEnv = (text: string) => ({ ".env": Buffer.from(text, "latin1") });
-  expect(await webService(web("user: $WHO"), toEnv("# caf\xe9\nWHO=me # caf\xe9\n"))).toMatchObject({ user: "me" });
-  const { exitCode, stderr } = await config(web("user: $WHO"), toEnv("A=1\nWHO=a#caf\xe9\n"));
-  expect([exitCode, stderr]).toEqual([1, expect.stringContaining(".env:2: the line is not valid UTF-8")]);
+test.each([Buffer.from("\uFEFFWHO=me", "utf16le"), Buffer.from("WHO=caf\xe9", "latin1")])("rejects a .env file that is not UTF-8 (case %#)", async (bytes) => {
+  const { exitCode, stderr } = await config(web("user: $WHO"), { ".env": bytes });
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining(".env is not valid UTF-8")]);
 });
 
 test("reads env files with CR line endings", async () => {

@@ -175,12 +175,10 @@ describe("messages", () => {
     expect(() => load(web("scale: $COUNT"))).toThrow(/"COUNT" variable is not set.*\n.*must be an integer/);
   });
 
-  test.each([
-    [web("deploy: { x-skein: {} }", "  db: { image: a }"), ["web"]],
-    [web("", "  db: { image: a }\nx-skein: { pull: always }"), ["web", "db"]],
-    [`x-skein: &shared { pull: always }\n${web("x-skein: *shared")}`, []],
-  ])("list the services with a stray x-skein key (case %#)", (file, keys) => {
-    expect(load(file).strayKeyServices).toEqual(keys);
+  test("reject a stray x-skein key, unless it holds an anchor", () => {
+    for (const file of [web("deploy: { x-skein: {} }"), web("", "x-skein: { pull: always }")])
+      expect(() => load(file)).toThrow("write x-skein directly under the service");
+    expect(load(`x-skein: &shared { pull: always }\n${web("x-skein: *shared")}`).warnings).toEqual([]);
   });
 
   test.each([

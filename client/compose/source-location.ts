@@ -48,8 +48,6 @@ export interface Diagnostics {
   readonly findings: Map<string, Finding>;
   /** The settings that a stack can do without. Each `message` is the name of a setting. */
   readonly harmless: Finding[];
-  /** The paths of misplaced or misspelled `x-skein` keys. */
-  readonly strayKeys: Path[];
   /** The names of the services that each service extends directly, in any file. */
   readonly bases: Map<string, Set<string>>;
   /** The keys that renamed services have in the files. */
@@ -72,7 +70,6 @@ export function createDiagnostics(): Diagnostics {
     warnings: [],
     findings: new Map(),
     harmless: [],
-    strayKeys: [],
     bases: new Map(),
     originalServiceKeys: new Map(),
     variableUses: new Map(),

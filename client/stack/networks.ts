@@ -49,22 +49,19 @@ export async function fetchStackNetworks(api: Api, stack: string): Promise<Reado
   return new Map((await api.get<readonly Network[]>("/networks", { filters })).map((item) => [item.Name, item]));
 }
 
-export async function listNetworkWarnings(
-  api: Api,
-  stack: string,
-  requested: readonly NetworkRequest[],
-): Promise<readonly string[]> {
+export async function rejectNetworkChanges(api: Api, stack: string, requested: readonly NetworkRequest[]): Promise<void> {
   const existing = await fetchStackNetworks(api, stack);
-  return requested.flatMap((network) => {
+  const errors = requested.flatMap((network) => {
     const found = existing.get(network.Name);
     const keys = found === undefined ? "" : findDifferingKeys(found, network).join(", ");
     if (keys === "") return [];
-    return `network ${network.Name} differs from the file in ${keys}, but networks cannot be updated: rename it to create a new network`;
+    return `network ${network.Name} differs from the file in ${keys}, but networks cannot be updated: give it another "name" to move the services to a new network, or undo the edit`;
   });
+  if (errors.length > 0) throw new CliError(errors.join("\n"));
 }
 
 /** Returns the compose keys whose values differ from the existing network. */
-export function findDifferingKeys(found: Network, requested: NetworkRequest): readonly string[] {
+function findDifferingKeys(found: Network, requested: NetworkRequest): readonly string[] {
   const isDifferentByKey = {
     driver: found.Driver !== requested.Driver,
     enable_ipv6: requested.EnableIPv6 === true && !found.EnableIPv6,

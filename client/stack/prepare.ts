@@ -1,7 +1,6 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { Api } from "../api/api.ts";
 import { pinImage } from "../api/image.ts";
-import { listLostSettings } from "../compose/convert/change-details.ts";
 import { getLabelsForUpdate } from "../compose/convert/recorded-labels.ts";
 import { findOrphans } from "../compose/convert/removals.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
@@ -9,9 +8,8 @@ import { imageLabel } from "../compose/convert/stack-plan.ts";
 import { withVariablesLabel } from "../compose/load/variable-uses.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
-import { listAdoptedVolumeWarnings } from "./adopted-volumes.ts";
 import { resolveImages } from "./images.ts";
-import { checkExternalNetworks, listNetworkWarnings } from "./networks.ts";
+import { checkExternalNetworks, rejectNetworkChanges } from "./networks.ts";
 import { mayShareNetwork } from "./origin.ts";
 import { type Deployment, type FileService, listPrunedKeys, type StackRequest } from "./request.ts";
 import { listStackServices } from "./services.ts";
@@ -24,18 +22,17 @@ export async function prepareDeployment({ api, terminal }: ClientContext, reques
   const { stack, compose, plan, options } = request;
   // The managers check the networks of a preview, and name the edit that isolates it.
   if (request.preview === undefined) await checkExternalNetworks(api, plan);
+  await rejectNetworkChanges(api, stack, plan.networks);
+  await rejectOtherSpelling(api, request);
   const existing = await listStackServices(api, stack);
   const unresolved = Object.keys(compose.services ?? {}).map((key) => toFileService(request, key, existing));
-  for (const service of unresolved) if (request.strayKeyServices?.includes(service.key)) rejectRemovedSettings(service);
   const { services, warnings: imageWarnings } = await resolveImages(api, request, unresolved);
   for (const service of services) await rejectStaleDigest(api, service);
   const orphans = findOrphans(request, existing);
   const deployment = { ...request, services, existing, orphans, pruned: options.prune === true ? orphans : [] };
   const warnings = [
     ...imageWarnings,
-    ...(await listNetworkWarnings(api, stack, plan.networks)),
     ...(await listSharedVolumeWarnings(api, deployment)),
-    ...(await listAdoptedVolumeWarnings(api, deployment)),
     ...(await listSplitVolumeWarnings(api, deployment)),
   ];
   const notes = [...(await listRouteHints(api, request)), ...listReservedNameNotes(deployment)];
@@ -80,12 +77,11 @@ async function rejectStaleDigest(api: Api, { key, before, spec, auth }: FileServ
   );
 }
 
-function rejectRemovedSettings(service: FileService): void {
-  const settings = listLostSettings(service.before?.Spec, service.spec);
-  if (settings.length === 0) return;
+/** A second stack would start with empty volumes. */
+async function rejectOtherSpelling(api: Api, { stack, writtenName, preview }: StackRequest): Promise<void> {
+  if (writtenName === undefined || preview !== undefined || (await listStackServices(api, writtenName)).length === 0) return;
   throw new CliError(
-    `nothing was deployed, because service ${service.spec.Name} would lose its ${settings.join(", ")}, and the file has a misplaced or misspelled x-skein key: ` +
-      `write x-skein directly under services.${service.key}, or delete that key`,
+    `the file's name means stack ${stack}, as in Docker Compose, but stack ${writtenName} exists: pass the stack name, as in "skein stack deploy ${writtenName}"`,
   );
 }
 

@@ -1,7 +1,6 @@
 import { getUploadedPath } from "../compose/convert/recorded-labels.ts";
 import type { ClientContext } from "../context.ts";
 import { type StackChange, toStackChanges } from "./changes.ts";
-import { fetchStackNetworks, findDifferingKeys } from "./networks.ts";
 import { prepareDeployment } from "./prepare.ts";
 import type { StackRequest } from "./request.ts";
 import { previewDeployment } from "./submit.ts";
@@ -11,7 +10,7 @@ const kindOrder: readonly StackChange["kind"][] = ["service", "network", "secret
 /** Runs all checks of `deployStack`, and returns the changes that it would make. */
 export async function previewStack(context: ClientContext, request: StackRequest): Promise<readonly StackChange[]> {
   const deployment = await prepareDeployment(context, request);
-  const { stack, plan, existing, orphans, pruned } = deployment;
+  const { plan, existing, orphans, pruned } = deployment;
   const response = await previewDeployment(context, deployment);
   if (response.Losses !== undefined)
     context.terminal.warn("note: the deploy needs a confirmation or --yes, because it causes a loss\n");
@@ -26,14 +25,8 @@ export async function previewStack(context: ClientContext, request: StackRequest
         details: ["not in the file"],
       }),
     );
-  const networks = await fetchStackNetworks(context.api, stack);
   const listFileDetails = ({ kind, name, effect }: StackChange): readonly string[] => {
-    if (kind === "service") return [];
-    if (kind === "network") {
-      const [found, requested] = [networks.get(name), plan.networks.find(({ Name }) => Name === name)];
-      const differs = found !== undefined && requested !== undefined && findDifferingKeys(found, requested).length > 0;
-      return differs ? ["differs from the file, but networks cannot be changed"] : [];
-    }
+    if (kind === "service" || kind === "network") return [];
     const file = plan[`${kind}s`].find(({ Name }) => Name === name || Name === name.replace(/\.\d+$/, ""));
     const path = getUploadedPath(file?.Labels ?? {});
     return path === undefined || effect === "remove" ? [] : [`upload of ${path}`];

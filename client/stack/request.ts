@@ -32,8 +32,8 @@ export interface StackRequest extends Review {
   readonly plan: StackPlan;
   /** Services that are defined in the files but belong to inactive profiles. */
   readonly disabled: readonly string[];
-  /** Services with a misplaced or misspelled `x-skein` key. */
-  readonly strayKeyServices?: readonly string[];
+  /** The file's `name`, if `stack` is a normalized form of it. */
+  readonly writtenName?: string | undefined;
   /** The state of each variable that a service uses, by the key of the service. */
   readonly variables?: ReadonlyMap<string, ReadonlyMap<string, VariableState>>;
   readonly options: RevisionOptions & {

@@ -1,12 +1,12 @@
-/**
- * Decodes a text file as UTF-16 if it starts with a UTF-16 byte order mark, as files written by Windows PowerShell do.
- * Otherwise decodes it as UTF-8.
- */
-export function decodeText(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return new TextDecoder("utf-16le").decode(bytes);
-  if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be").decode(bytes);
-  return new TextDecoder().decode(bytes);
+import { CliError } from "../error.ts";
+
+/** `name` names the file in the error. A replaced character would be hard to find in a password. */
+export function decodeText(bytes: Uint8Array, name: string): string {
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    throw new CliError(`${name} is not valid UTF-8: save it as UTF-8`);
+  }
 }
 
 /** Encodes base64 without Node's Buffer, because the dashboard also runs this code in the browser. */

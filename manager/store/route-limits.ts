@@ -1,3 +1,4 @@
+import { sum } from "../../base/collections.ts";
 import { invalid } from "../../base/error.ts";
 import { getQuotaOwner } from "../../model/http/quota.ts";
 import { getAllHosts } from "../../model/http/route.ts";
@@ -36,6 +37,9 @@ const limits: readonly RouteLimit[] = [
   },
 ];
 
+/** Each update of a proxy processes all URLs of the cluster. This many take about a second of CPU time. */
+const maxUrls = 100_000;
+
 /**
  * Throws if the spec takes its stack beyond a limit. A stack that 0.1 stored with more than the limit can
  * still be updated, but cannot grow.
@@ -45,6 +49,15 @@ export function requireRoutesWithinLimits(view: IndexedView, spec: ServiceSpec, 
   if (routes.length === 0) return;
   const owner = getQuotaOwner(spec);
   const isSameOwner = (service: Service): boolean => getQuotaOwner(service.spec) === owner;
+  // A service that gains no URL never makes the stack's count grow.
+  if (countUrls(spec) > (own !== undefined && isSameOwner(own) ? countUrls(own.spec) : 0)) {
+    const others = view.find("service", "trait", "routed").filter((other) => other.id !== own?.id && isSameOwner(other));
+    const count = countUrls(spec) + sum(others.map((other) => countUrls(other.spec)));
+    if (count > maxUrls)
+      throw invalid(
+        `the routes of ${owner} would have ${count} URLs (combinations of a host and a path), but the limit is ${maxUrls}; replace host names with a wildcard such as *.example.com`,
+      );
+  }
   for (const { subject, max, list, index, toKey, fix } of limits) {
     const isKnown = (name: string): boolean =>
       view.has("service", index, toKey(name), (other) => !isSameOwner(other) || !list(other.spec).has(name));
@@ -60,6 +73,10 @@ export function requireRoutesWithinLimits(view: IndexedView, spec: ServiceSpec, 
     if (count > max && count > countNames(services.map((other) => other.spec)))
       throw invalid(`the routes of ${owner} would have ${count} ${subject}, but the limit is ${max}; ${fix}`);
   }
+}
+
+function countUrls(spec: SharedSpec): number {
+  return sum(getServiceSettings(spec).routes.map(({ hosts }) => hosts.length));
 }
 
 const hostNames = new WeakMap<SharedSpec, ReadonlySet<string>>();

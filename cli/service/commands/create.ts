@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { pinImage } from "../../../client/api/image.ts";
+import { decodeText } from "../../../client/text/encoding.ts";
 import { CliError } from "../../../client/error.ts";
 import type { RequestedConfig } from "../../../client/service/spec/attachment.ts";
 import { expandBareVariable, parseEnvFile } from "../../../client/service/spec/environment.ts";
@@ -86,7 +87,7 @@ async function resolveInputs(context: Context, values: CreateValues) {
 
 function readEnvFile(file: string, directory: string): string {
   try {
-    return readFileLimited(resolve(directory, file), file).toString("utf8");
+    return decodeText(readFileLimited(resolve(directory, file), file), file);
   } catch (error) {
     if (error instanceof CliError) throw error;
     throw new CliError(`failed to read --env-file ${file}: ${error instanceof Error ? error.message : String(error)}`);

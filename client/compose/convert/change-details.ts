@@ -6,7 +6,7 @@ import type { ServiceChange } from "./service-diff.ts";
 
 type LabeledSpec = Pick<ServiceSpec, "Labels">;
 
-export function listLostSettings(before: LabeledSpec | undefined, after: LabeledSpec): readonly string[] {
+function listLostSettings(before: LabeledSpec | undefined, after: LabeledSpec): readonly string[] {
   return listRemovedSettings(before?.Labels ?? {}, after.Labels);
 }
 

@@ -61,15 +61,13 @@ test("attaches only to the host network when network_mode is host", () => {
 test("restricts published ports to a host address when every port specifies that address", () => {
   const answered = (ports: string) => buildSpec(`ports: [${ports}]`).Labels["skein.publish-on"];
   expect(answered('"127.0.0.1:80:80", { target: 81, host_ip: 127.0.0.1 }')).toBe("127.0.0.1");
-  expect(answered('"127.0.0.1:80:80", "81:81"')).toBeUndefined();
   expect(answered('"0.0.0.0:80:80"')).toBeUndefined();
   expect(answered('"0.0.0.0:5432:5432", "80:80"')).toBe("all");
   expect(answered('"0.0.0.0:5432:5432", "6379:6379"')).toBeUndefined();
   expect(answered('"0.0.0.0:80:80", "5432:5432"')).toBeUndefined();
   const file = (address: string) => `services: { web: { image: a, ports: ["${address}:8${address.length}:80"] } }`;
   const files = ["127.0.0.1", "10.0.0.1"].map((address) => ({ name: address, text: file(address) }));
-  const { warnings } = loadCompose({ files, directory: "/", variables: {}, readText: () => "" });
-  expect(warnings).toEqual([expect.stringContaining("not published: this port is restricted to 127.0.0.1")]);
+  expect(() => loadCompose({ files, directory: "/", variables: {}, readText: () => "" })).toThrow("the same addresses");
 });
 
 test.each([

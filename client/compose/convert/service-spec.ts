@@ -182,7 +182,8 @@ function toResources({ memswap_limit: total, mem_swappiness: swappiness }: Servi
 
 /** Converts compose's combined memory and swap limit to the swap-only limit that the API uses. */
 function toSwapBytes(total: number | undefined, memory = 0): number | undefined {
-  if (total === undefined || total === 0) return undefined;
+  // Without a memory limit, swap is unlimited already.
+  if (total === undefined || total === 0 || (total < 0 && memory === 0)) return undefined;
   return total < 0 ? total : total - memory;
 }
 

@@ -239,7 +239,7 @@ const nanosPerMillisecond = 1e6;
 function checkHostResources(service: Service, reportError: ErrorReporter): void {
   const { memswap_limit: total = 0, deploy, gpus, healthcheck } = service;
   const { limits: resourceLimits, reservations } = deploy?.resources ?? {};
-  if (total !== 0 && (resourceLimits?.memory ?? 0) === 0) reportError(["memswap_limit"], "requires mem_limit");
+  if (total > 0 && (resourceLimits?.memory ?? 0) === 0) reportError(["memswap_limit"], "requires mem_limit");
   if (total > 0 && total < (resourceLimits?.memory ?? 0)) {
     reportError(["memswap_limit"], "cannot be less than mem_limit, because it includes both memory and swap");
   }

@@ -80,8 +80,11 @@ function parseAssignments({ name, text }: DotenvFile, budget: ParseBudget): read
   const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
   const parsedVariables: Assignment[] = [];
   for (let at = 0; at < lines.length; at += 1) {
-    const [, key, rest] = /^\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*(?:[=:](.*))?$/s.exec(lines[at] ?? "") ?? [];
-    if (key === undefined) continue;
+    const line = lines[at] ?? "";
+    if (/^\s*(#|$)/.test(line)) continue;
+    const [, key, rest] = /^\s*(?:export\s+)?([\p{L}\p{N}_.[\]-]+)\s*(?:[=:](.*))?$/su.exec(line) ?? [];
+    // The error omits the line, which may be part of a password.
+    if (key === undefined) failAt(`${name}:${at + 1}`, "expected NAME=VALUE: correct the line, or start it with #");
     const position = `${name}:${at + 1} ${key}`;
     if (rest === undefined) {
       parsedVariables.push({ key, position });

@@ -23,12 +23,11 @@ export function replaceDotsInNetworkKeys(compose: Compose): Compose {
 interface Project {
   readonly compose: Compose;
   readonly disabled: readonly string[];
-  readonly strayKeyServices: readonly string[];
 }
 
 /** A renamed service keeps its original key as a DNS alias. */
 export function replaceDotsInServiceKeys(project: Project, { originalServiceKeys }: Diagnostics): Project {
-  const { compose, disabled, strayKeyServices } = project;
+  const { compose, disabled } = project;
   const { services = {} } = compose;
   const keys = [...Object.keys(services), ...disabled].sort();
   const newKeys = chooseKeys(keys, keys);
@@ -43,7 +42,6 @@ export function replaceDotsInServiceKeys(project: Project, { originalServiceKeys
   return {
     compose: { ...compose, services: Object.fromEntries(entries) },
     disabled: disabled.map(rename),
-    strayKeyServices: strayKeyServices.map(rename),
   };
 }
 

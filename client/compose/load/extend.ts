@@ -92,7 +92,9 @@ function openExtendsSource(path: string, location: SourceLocation, opened: Exten
   const absolutePath = resolve(location.source.directory, path);
   const cachedSource = opened.get(absolutePath);
   if (cachedSource !== undefined) return cachedSource;
-  const file = openReferencedFile(absolutePath, location, { directory: dirname(absolutePath) });
+  const [file, second] = openReferencedFile(absolutePath, location, { directory: dirname(absolutePath) });
+  if (file === undefined || second !== undefined)
+    fail(location, `${path} has several YAML documents: move the extended service into a file with one document`);
   const services = new Map<string, Service | undefined>();
   const findService = (name: string): Service | undefined => {
     if (!services.has(name)) services.set(name, readService(file, name));

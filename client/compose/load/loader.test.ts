@@ -138,10 +138,8 @@ describe("files referenced by a service", () => {
     expect(() => service("env_file: [b.env, { path: no.env }]")).toThrow("web.env_file[1]: no.env: no such file");
   });
 
-  test("keeps quotes in env_file values and warns about them", () => {
-    expect(load([web("env_file: a.env")], {}, { readText }).warnings).toEqual([
-      'compose.yml:4:5 services.web.env_file: a.env: the value of A is used literally, including any quotes, comments and dollar signs, unlike in docker compose; add "x-env-file-format: compose" at the top level of the compose file, or set format: raw if this is intended',
-    ]);
+  test("rejects a quoted env_file value until the file chooses a format", () => {
+    expect(() => service("env_file: a.env")).toThrow(/a.env: docker stack deploy keeps any quotes.* of A,.*x-env-file-format/);
     expect(load([web("env_file: [{ path: a.env, format: raw }]")], {}, { readText }).warnings).toEqual([]);
   });
 
@@ -150,34 +148,28 @@ describe("files referenced by a service", () => {
   });
 });
 
-describe("warnings", () => {
+describe("settings without effect", () => {
   test.each([
-    ["depends_on: { db: { required: false, restart: true } }", "services.web.depends_on: restart: true is ignored"],
-    [
-      "security_opt: ['seccomp:own.json']",
-      "services.web.security_opt[0]: ignored: services support only no-new-privileges",
-    ],
-    ["network_mode: bridge", "services.web.network_mode: bridge is ignored, because it is limited to one node"],
-    ["annotations: { a: b }", "services.web.annotations: ignored: not supported by services; use labels"],
-    ["pull_policy: never", 'services.web.pull_policy: "never" is ignored'],
-    ["networks: { default: { priority: 5 } }", "networks.default.priority: ignored"],
-    ["networks: { default: { ipv4_address: 10.0.0.5 } }", "networks.default.ipv4_address: ignored"],
-    [
-      'ports: ["81:81", "127.0.0.1:80:80"]',
-      "services.web.ports[1]: not published: this port is restricted to 127.0.0.1",
-    ],
-    ['ports: ["[::1]:80:80", "127.0.0.1:81:81"]', "ports[0]: not published: this port is restricted to ::1"],
-    ["hostname: $ABSENT", 'services.web.hostname: the "ABSENT" variable is not set'],
-  ])("%s", (lines, message) => {
-    const { warnings } = load([web(lines)]);
-    expect(warnings).toHaveLength(1);
-    expect(warnings[0]).toContain(message);
+    ["depends_on: { db: { required: false, restart: true } }", "depends_on.restart"],
+    ["network_mode: bridge", "network_mode: bridge"],
+    ["annotations: { a: b }", "annotations"],
+    ["pull_policy: never", "pull_policy: never"],
+    ["security_opt: [apparmor=docker-default]", "security_opt: apparmor:docker-default"],
+    ["networks: { default: { ipv4_address: 10.0.0.5 } }", "ipv4_address"],
+  ])("notes %s", (lines, setting) => {
+    expect(load([web(lines)])).toMatchObject({ warnings: [], notes: [expect.stringContaining(setting)] });
   });
 
-  test("warns about top-level keys", () => {
-    expect(load(["version: '2.4'\nnetworks: { a: { enable_ipv4: false } }"]).warnings).toEqual([
-      "compose.yml:2:18 networks.a.enable_ipv4: ignored: networks always have IPv4 addresses",
-    ]);
+  test.each([
+    [web("security_opt: ['seccomp:own.json']"), "security_opt[0]: not supported by services"],
+    [web("userns_mode: keep-id"), "userns_mode"],
+    [web("volumes: ['/a:/a:RO']"), 'write "ro"'],
+    [web('ports: ["81:81", "127.0.0.1:80:80"]'), "ports[1]: all ports of a service must be published on the same"],
+    ["networks: { a: { external: true, internal: true } }", "networks.a.internal: an external network keeps"],
+    ["networks: { a: { driver_opts: { com.docker.network.bridge.enable_icc: 'false' } } }", "cannot enforce"],
+    ["volumes: { a: { driver_opts: { type: none, o: bind, device: ./pg } } }", "write the absolute path"],
+  ])("rejects a setting that would be lost (case %#)", (file, message) => {
+    expect(() => load([file])).toThrow(message);
   });
 
   test("reports no warnings for an ordinary file", () => {

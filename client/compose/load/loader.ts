@@ -25,7 +25,7 @@ import { checkContainerNames } from "./container-name.ts";
 import { replaceDotsInNetworkKeys, replaceDotsInServiceKeys } from "./dotted-keys.ts";
 import { interpolate, isUnsetVariableWarning } from "./interpolate.ts";
 import { convertLinksToAliases } from "./link.ts";
-import { discardInactiveFindings, selectEnabledServices, withBases } from "./profile.ts";
+import { discardInactiveFindings, selectEnabledServices } from "./profile.ts";
 import { readProject } from "./project.ts";
 import { type ParsedFile, readYaml } from "./read-yaml.ts";
 import { omitUnavailableFiles } from "./unused-files.ts";
@@ -55,8 +55,8 @@ export interface LoadResult {
   readonly warnings: readonly string[];
   /** The summary of the ignored settings that need no attention. */
   readonly notes: readonly string[];
-  /** The services for which a misplaced or misspelled `x-skein` key may have been meant. */
-  readonly strayKeyServices: readonly string[];
+  /** The file's `name`, if the stack's name is a normalized form of it. */
+  readonly writtenName?: string;
   /** Source locations, errors and warnings for the files. */
   readonly diagnostics: Diagnostics;
 }
@@ -67,10 +67,10 @@ export interface LoadResult {
  */
 export function loadCompose(input: ComposeInput): LoadResult {
   const diagnostics = { ...createDiagnostics(), warnings: [...(input.warnings ?? [])] };
-  const files = input.files.map(({ name, path = resolve(input.directory, name), text }) =>
+  const files = input.files.flatMap(({ name, path = resolve(input.directory, name), text }) =>
     readYaml({ name, path, text }, { ...input, ...diagnostics }),
   );
-  const stack = input.stack ?? selectStackName(files, input);
+  const { name: stack, written } = input.stack === undefined ? selectStackName(files, input) : { name: input.stack };
   const variables = { ...input.variables, ...optionalField("COMPOSE_PROJECT_NAME", stack) };
   const mergedProject = readProject(files.map(({ value, source }) => ({ value, source: { ...source, variables } })));
   const selection = selectEnabledServices(
@@ -84,16 +84,16 @@ export function loadCompose(input: ComposeInput): LoadResult {
   throwIfUnreadable(diagnostics, input);
   const defaultName = optionalField("name", input.stack === undefined ? stack : undefined);
   const compose = replaceDotsInNetworkKeys(
-    checkContainerNames({ ...defaultName, ...mergedProject, services }, diagnostics),
+    checkContainerNames({ ...mergedProject, ...defaultName, services }, diagnostics),
   );
   const hasInactiveParts = disabled.length > 0 || Object.values(selection.services).some(hasDisabledOptions);
   const project = {
     compose: hasInactiveParts ? omitUnavailableFiles(compose, diagnostics) : compose,
     disabled,
-    strayKeyServices: Object.keys(services).filter((key) => hasStrayKey(key, diagnostics)),
   };
   return {
     ...replaceDotsInServiceKeys(project, diagnostics),
+    ...optionalField("writtenName", written === stack ? undefined : written),
     directory: input.directory,
     warnings: listWarnings(diagnostics),
     notes: listNotes(diagnostics),
@@ -111,11 +111,6 @@ export function throwIfErrors(diagnostics: Diagnostics, warnings: readonly strin
 function throwIfUnreadable(diagnostics: Diagnostics, { defersUnsupportedKeys }: ComposeInput): void {
   if (diagnostics.errors.every((error) => defersUnsupportedKeys === true && isUnsupportedKeyError(error))) return;
   throwIfErrors(diagnostics, listWarnings(diagnostics).filter(isUnsetVariableWarning));
-}
-
-function hasStrayKey(key: string, diagnostics: Diagnostics): boolean {
-  const names = withBases([key], diagnostics);
-  return diagnostics.strayKeys.some((path) => path.length === 1 || names.has(String(path[1])));
 }
 
 type Services = NonNullable<Compose["services"]>;
@@ -144,19 +139,26 @@ function resolveCrossServiceSettings(
   return convertCompletionDependenciesToJobs(dropAbsentDependencies(mergedProject));
 }
 
+interface StackName {
+  readonly name: string | undefined;
+  readonly written?: string;
+}
+
 /** Docker Compose prefers the variable to the files. That would move the deploys of an existing stack to a new stack. */
-function selectStackName(files: readonly ParsedFile[], { variables }: ComposeInput): string | undefined {
+function selectStackName(files: readonly ParsedFile[], { variables }: ComposeInput): StackName {
   const variable = variables["COMPOSE_PROJECT_NAME"] || undefined;
   const named = files
     .map((file) => ({ source: file.source, name: readStackName(file) }))
     .findLast(({ name }) => name !== undefined);
-  if (named === undefined) return variable;
-  if (variable !== undefined && variable !== named.name)
+  if (named?.name === undefined) return { name: variable };
+  // Docker Compose's rules for project names, so that a project finds its volumes again.
+  const name = named.name.toLowerCase().replace(/[^a-z0-9_-]/g, "").replace(/^[_-]+/, "") || named.name;
+  if (variable !== undefined && variable !== name)
     warn(
       { path: ["name"], source: named.source },
-      `the stack is ${named.name}, although COMPOSE_PROJECT_NAME is ${variable}: pass the stack name to "skein stack deploy", or remove this key`,
+      `the stack is ${name}, although COMPOSE_PROJECT_NAME is ${variable}: pass the stack name to "skein stack deploy", or remove this key`,
     );
-  return named.name;
+  return { name, written: named.name };
 }
 
 /**

@@ -7,7 +7,7 @@ import { readYaml } from "./read-yaml.ts";
 function read(text: string): unknown {
   const diagnostics = { errors: [], warnings: [], budget: createParseBudget() };
   const setting = { directory: "/", variables: {}, readText: () => undefined, ...diagnostics };
-  return readYaml({ name: "compose.yml", path: "/compose.yml", text }, setting).value;
+  return readYaml({ name: "compose.yml", path: "/compose.yml", text }, setting)[0]?.value;
 }
 
 test("round-trips any value through YAML", () => {

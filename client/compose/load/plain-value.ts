@@ -1,7 +1,8 @@
-import { isAlias, isMap, isNode, isScalar, isSeq, type YAMLMap } from "yaml";
+import { isAlias, isMap, isNode, isScalar, isSeq, parse, type YAMLMap } from "yaml";
 import type { Path } from "../source-location.ts";
 import { describeValue, isMapping } from "../tree.ts";
 import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
+import { getReplaceTag, type ReplaceTag, type ReplaceTags } from "./replace-tag.ts";
 
 const maxDepth = 100;
 const maxEntries = 10_000;
@@ -12,6 +13,8 @@ const parseCostPerValue = 100;
 
 interface ConversionContext {
   readonly budget: ParseBudget;
+  /** Receives the tagged keys. The result omits the keys that are tagged with `!reset`. */
+  readonly tags: ReplaceTags;
   /**
    * A callback that reports an error and must not return. `path` is set if the YAML syntax is valid but the value at
    * that path is invalid.
@@ -32,14 +35,17 @@ interface PathNode {
 interface AnchorValue {
   readonly value: unknown;
   readonly budget: number;
+  readonly tag: ReplaceTag | undefined;
 }
 
 /**
  * Converts a YAML node to a plain value, resolving anchors and merge keys. The YAML library's conversion is not used,
  * because it takes cubic time on a chain of merge keys.
  */
-export function toPlainValue(top: unknown, { budget, reject }: ConversionContext): unknown {
+export function toPlainValue(top: unknown, { budget, tags, reject }: ConversionContext): unknown {
   const anchors = new Map<string, AnchorValue>();
+  const getTag = (node: unknown): ReplaceTag | undefined =>
+    isAlias(node) ? anchors.get(node.source)?.tag : getReplaceTag(node);
 
   const read = (node: unknown, at: PathNode | undefined): unknown => {
     if ((at?.depth ?? 0) > maxDepth) reject(node, `lists and mappings are nested more than ${maxDepth} levels deep`);
@@ -53,43 +59,60 @@ export function toPlainValue(top: unknown, { budget, reject }: ConversionContext
     consumeBudget(budget, parseCostPerValue);
     const value = isMap(node) ? convertMapping(node, at) : isSeq(node) ? convertList(node, at) : toScalar(node);
     if (isNode(node) && "anchor" in node && typeof node.anchor === "string") {
-      anchors.set(node.anchor, { value, budget: before - budget.remaining });
+      anchors.set(node.anchor, { value, budget: before - budget.remaining, tag: getReplaceTag(node) });
     }
     return value;
   };
 
   const convertList = (node: { readonly items: readonly unknown[] }, at: PathNode | undefined): readonly unknown[] => {
     checkCount(node, node.items.length);
-    return node.items.map((item, index) => read(item, childPath(at, index)));
+    return node.items.map((item, index) => {
+      const tag = getTag(item);
+      if (tag !== undefined) reject(item, `${tag} can only be used on the value of a key, not on a list item`, toPath(at));
+      return read(item, childPath(at, index));
+    });
   };
 
   const convertMapping = (node: YAMLMap, at: PathNode | undefined): object => {
     const entries = new Map<string, unknown>();
+    const tagged = new Map<string, ReplaceTag>();
     const seenKeys = new Set<unknown>();
     checkCount(node, node.items.length);
     for (const { key, value } of node.items) {
-      if (isScalar(key) && typeof key.value === "symbol") merge(entries, { key, value }, at);
+      if (isScalar(key) && typeof key.value === "symbol") merge({ entries, tagged }, { key, value }, at);
       else {
         const name = getKeySource(key) ?? read(key, childPath(at, "?"));
         if (typeof name === "object" && name !== null) reject(key, "a key must be a string");
         if (seenKeys.has(name)) reject(key, "Map keys must be unique");
         seenKeys.add(name);
-        entries.set(String(name ?? ""), read(value, childPath(at, String(name ?? ""))));
+        const text = String(name ?? "");
+        entries.set(text, read(value, childPath(at, text)));
+        const tag = getTag(value);
+        if (tag === undefined) tagged.delete(text);
+        else tagged.set(text, tag);
       }
     }
     checkCount(node, entries.size);
-    return Object.fromEntries(entries);
+    for (const [name, tag] of tagged) if (tag === "!reset") entries.delete(name);
+    const mapping = Object.fromEntries(entries);
+    if (tagged.size > 0) tags.set(mapping, tagged);
+    return mapping;
   };
 
   /** Applies a YAML merge key: `<<: *base` or `<<: [*one, *other]`. Existing keys take precedence. */
   const merge = (
-    entries: Map<string, unknown>,
+    { entries, tagged }: { entries: Map<string, unknown>; tagged: Map<string, ReplaceTag> },
     pair: { key: unknown; value: unknown },
     at: PathNode | undefined,
   ): void => {
     const input = read(pair.value, childPath(at, "<<"));
     for (const [index, source] of (Array.isArray(input) ? (input as readonly unknown[]) : [input]).entries()) {
       const sourceMapping = isMapping(source) ? source : rejectMerge(pair, index, at);
+      for (const [name, tag] of tags.get(sourceMapping) ?? []) {
+        if (entries.has(name)) continue;
+        entries.set(name, sourceMapping[name]);
+        tagged.set(name, tag);
+      }
       for (const [name, value] of Object.entries(sourceMapping)) if (!entries.has(name)) entries.set(name, value);
     }
   };
@@ -132,6 +155,8 @@ export function getKeySource(key: unknown): string | undefined {
 }
 
 function toScalar(node: unknown): unknown {
-  const value = isScalar(node) ? node.value : null;
+  if (!isScalar(node)) return null;
+  // The parser reads any scalar with an unknown tag as a string, so values such as 5 and true must be parsed again.
+  const value: unknown = node.tag === "!override" && node.type === "PLAIN" ? parse(`${node.value}`) : node.value;
   return typeof value === "bigint" ? Number(value) : value;
 }

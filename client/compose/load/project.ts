@@ -71,7 +71,7 @@ function readIncludedProject(entry: Include, location: SourceLocation, ancestors
       : resolve(source.directory, entry.project_directory);
   const variables = { ...readIncludeVariables(entry, directory, location), ...source.variables };
   return readProject(
-    paths.map((path) => openReferencedFile(path, location, { directory, variables })),
+    paths.flatMap((path) => openReferencedFile(path, location, { directory, variables })),
     ancestors,
   );
 }

@@ -45,7 +45,7 @@ export function openReferencedFile(
   path: string,
   location: SourceLocation,
   overrides: Partial<LoadContext>,
-): ParsedFile {
+): readonly ParsedFile[] {
   const { source } = location;
   const name = getDisplayName(source, path);
   const text = source.readText(path) ?? fail(location, `${name}: no such file`);

@@ -1,9 +1,9 @@
-import { type Document, isMap, isNode, isPair, LineCounter, parseDocument, type ScalarTag } from "yaml";
+import { Document, isMap, isNode, isPair, isScalar, LineCounter, parseAllDocuments, type ScalarTag } from "yaml";
 import { CliError } from "../../error.ts";
 import { type Diagnostics, formatPath, type LoadContext, type Path, type SourceFile } from "../source-location.ts";
 import { consumeBudget } from "./parse-budget.ts";
 import { getKeySource, toPlainValue } from "./plain-value.ts";
-import { findReplacedPaths } from "./replace-tag.ts";
+import { findReplacedPaths, type ReplaceTags } from "./replace-tag.ts";
 import { findMisparsedWhitespace, findYamlMistake } from "./yaml-mistakes.ts";
 
 export interface ParsedFile {
@@ -25,9 +25,9 @@ const parseCostPerFile = 10_000;
 
 /**
  * Parses YAML into plain values, resolving anchors and merge keys. Also returns a function that finds the position of
- * each value.
+ * each value. As in Docker Compose, each YAML document counts as a file of its own.
  */
-export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): ParsedFile {
+export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): readonly ParsedFile[] {
   const { name: file, path, text } = input;
   if (text.length > maxFileLength) throw new CliError(`${file}: file is longer than ${maxFileLength} characters`);
   consumeBudget(context.budget, parseCostPerFile + text.length);
@@ -37,14 +37,14 @@ export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): 
     throw new CliError(`${file}:${line}:${col} ${reason}`);
   };
   const reject = (node: unknown, reason: string): never => rejectAt((isNode(node) ? node.range?.[0] : 0) ?? 0, reason);
-  const document = parseYamlDocument(text, lines, rejectAt);
-  const replaced = findReplacedPaths(document.contents, (item) =>
-    reject(item, `${item.tag} can only be used on the value of a key, not on a list item`),
-  );
+  return parseYamlDocuments(text, lines, rejectAt).map((document) => {
+  const tags: ReplaceTags = new WeakMap();
   const value = toPlainValue(document.contents, {
     budget: context.budget,
+    tags,
     reject: (node, reason, at) => reject(node, `${at === undefined ? "not valid YAML" : formatPath(at)}: ${reason}`),
   });
+  const replaced = findReplacedPaths(value, tags);
   const locate = (at: Path) => {
     const { offset, depth } = findNearestKey(document, at);
     const { line, col } = lines.linePos(offset);
@@ -52,6 +52,7 @@ export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): 
   };
   const hasAnchor = (at: Path): boolean => containsAnchor(document.getIn(at, true));
   return { value, source: { ...context, file, path, replaced, locate, hasAnchor } };
+  });
 }
 
 function containsAnchor(node: unknown): boolean {
@@ -59,15 +60,15 @@ function containsAnchor(node: unknown): boolean {
   return isMap(node) && node.items.some(({ value }) => containsAnchor(value));
 }
 
-function parseYamlDocument(
+function parseYamlDocuments(
   text: string,
   lines: LineCounter,
   reject: (offset: number, reason: string) => never,
-): Document {
+): readonly Document[] {
   const { stackTraceLimit } = Error;
   try {
     Error.stackTraceLimit = 0; // Disable stack traces, because some inputs produce one error per character, and capturing that many traces takes minutes.
-    const document = parseDocument(text, {
+    const all = parseAllDocuments(text, {
       lineCounter: lines,
       merge: true,
       prettyErrors: false,
@@ -75,24 +76,18 @@ function parseYamlDocument(
       uniqueKeys: false,
       customTags: (tags) => [octalTag, ...tags],
     });
-    const [problem] = document.errors;
-    if (problem === undefined && isMap(document.contents)) {
-      const misparsedWhitespace = findMisparsedWhitespace(document, text);
-      return misparsedWhitespace === undefined
-        ? document
-        : reject(misparsedWhitespace.offset, misparsedWhitespace.message);
+    const [problem] = all.flatMap(({ errors }) => errors);
+    const documents = all.filter(({ contents }) => !isScalar(contents) || contents.value !== null);
+    if (problem === undefined && documents.length > 0 && documents.every(({ contents }) => isMap(contents))) {
+      const [whitespace] = documents.flatMap((document) => findMisparsedWhitespace(document, text) ?? []);
+      return whitespace === undefined ? documents : reject(whitespace.offset, whitespace.message);
     }
     // Check for common mistakes even if the parser reported no error. With some mistakes, the whole file parses
     // successfully as a single string or comment.
     const mistake = findYamlMistake(text, problem?.pos[0] ?? 0);
     if (mistake !== undefined) return reject(mistake.offset, `not valid YAML: ${mistake.message}`);
-    if (problem?.code === "MULTIPLE_DOCS") {
-      return reject(
-        problem.pos[0],
-        "the file has several YAML documents: remove this --- line, or put each document in its own file and pass each file with -c",
-      );
-    }
-    return problem === undefined ? document : reject(problem.pos[0], `not valid YAML: ${problem.message}`);
+    if (problem !== undefined) return reject(problem.pos[0], `not valid YAML: ${problem.message}`);
+    return documents.length > 0 ? documents : [new Document()];
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     return reject(0, "not valid YAML: nested too deeply");

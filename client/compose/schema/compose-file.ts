@@ -1,4 +1,4 @@
-import { childLocation, fail, noteHarmless, warn } from "../source-location.ts";
+import { childLocation, fail, noteHarmless } from "../source-location.ts";
 import { build } from "./build.ts";
 import { extraHosts, ulimit } from "./container-values.ts";
 import { dependsOn } from "./depends-on.ts";
@@ -10,7 +10,7 @@ import {
   explainServiceKey,
   explainTopLevelKey,
   ignoredKeys,
-  warnAboutIgnoredKey,
+  noteIgnoredKey,
 } from "./keys.ts";
 import { network, networkMode, serviceNetworks } from "./network.ts";
 import {
@@ -161,7 +161,7 @@ const pullPolicy: Parser<string | undefined> = (value, location) => {
   if (!/^(?:|never|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
     fail(location, `must be "always" or "missing", not "${policy}"`);
   }
-  if (policy === "never") warn(location, '"never" is ignored: a node pulls the image if the cluster does not have it');
+  if (policy === "never") noteHarmless(location, "pull_policy: never");
   else if (policy !== "") noteHarmless(location, `pull_policy: ${policy}`);
   return undefined;
 };
@@ -178,13 +178,15 @@ const restart: Parser<string> = (value, location) => {
   return fail(location, `must be no, always, on-failure, on-failure:5 or unless-stopped, not "${policy}"`);
 };
 
-const address: Parser<string> = (value, location) => {
+/** An empty address, as from an unset variable, is skipped. */
+const address: Parser<readonly string[]> = (value, location) => {
   const input = text(value, location);
-  return findIpFamily(input) === 0 ? fail(location, `must be an IP address, not "${input}"`) : input;
+  if (input === "") return [];
+  return findIpFamily(input) === 0 ? fail(location, `must be an IP address, not "${input}"`) : [input];
 };
 
 const addresses: Parser<readonly string[]> = (value, location) =>
-  Array.isArray(value) ? listOf(address)(value, location) : [address(value, location)];
+  Array.isArray(value) ? listOf(address)(value, location).flat() : address(value, location);
 
 /** The combined limit for memory and swap. -1 means no limit. */
 const swapLimit: Parser<number> = (value, location) => (Number(value) === -1 ? -1 : size(value, location));
@@ -260,7 +262,7 @@ const serviceRecord = record(
     ...supportedKeys,
     ...shorthandKeys,
   },
-  { explain: explainServiceKey, onKey: warnAboutIgnoredKey },
+  { explain: explainServiceKey, onKey: noteIgnoredKey },
 );
 
 const service: Parser<Service> = (value, location) =>
@@ -272,6 +274,12 @@ const volumeObject: Parser<ParserOutput<typeof volumeRecord>> = (value, location
   const object = volumeRecord(value, location);
   const name = object.name ?? (typeof object.external === "object" ? object.external.name : undefined);
   if (name?.startsWith("/") === true) fail(location, `invalid volume name "${name}": use type: bind to mount a path`);
+  const { device, o: mountOptions = "" } = object.driver_opts ?? {};
+  if (device !== undefined && /(^|,)r?bind(,|$)/.test(mountOptions) && !/^(\/|\{\{)/.test(device))
+    fail(
+      childLocation(childLocation(location, "driver_opts"), "device"),
+      `"${device}" is a path on this computer, but the nodes mount it: write the absolute path on the nodes`,
+    );
   const conflictingKey = (["driver", "driver_opts", "labels"] as const).find((key) => object[key] !== undefined);
   if (conflictingKey !== undefined && isExternal(object)) {
     fail(

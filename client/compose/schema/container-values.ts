@@ -10,10 +10,12 @@ export const extraHosts: Parser<readonly string[]> = (value, location) => {
     : Object.entries(mapOf(stringOrList, /./)(value, location))
         .flatMap(([key, addresses]) => addresses.map((address) => ({ key, value: address })))
         .toSorted((left, right) => (left.key < right.key ? -1 : 1));
-  return entries.map(({ key, value: address = "" }) => {
-    if (key.trim() === "" || address.trim() === "") fail(location, `"${key}" has no address: expected name:address`);
-    return `${key}:${address.replace(/^\[(.+)\]$/, "$1")}`;
-  });
+  return entries.flatMap(({ key, value: addresses = "" }) =>
+    addresses.split(",").map((address) => {
+      if (key.trim() === "" || address.trim() === "") fail(location, `"${key}" has no address: expected name:address`);
+      return `${key}:${address.trim().replace(/^\[(.+)\]$/, "$1")}`;
+    }),
+  );
 };
 
 export const ulimit: Parser<{ readonly soft: number; readonly hard: number }> = (value, location) => {

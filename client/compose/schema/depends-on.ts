@@ -1,4 +1,4 @@
-import { addError, type SourceLocation, warn } from "../source-location.ts";
+import { addError, type SourceLocation, noteHarmless } from "../source-location.ts";
 import type { Service } from "./compose-file.ts";
 import { bool, listOf, mapOf, oneOfStrings, type Parser, type ParserOutput, record, text } from "./parsers.ts";
 
@@ -15,7 +15,7 @@ export const dependsOn: Parser<Dependencies> = (value, location) => {
   if (Array.isArray(value)) return Object.fromEntries(listOf(text)(value, location).map((name) => [name, {}]));
   const dependencies = mapOf(dependencyLongSyntax)(value, location);
   if (Object.values(dependencies).some(({ restart }) => restart === true)) {
-    warn(location, "restart: true is ignored: running services are not restarted when a dependency is updated");
+    noteHarmless(location, "depends_on.restart");
   }
   return dependencies;
 };

@@ -58,7 +58,7 @@ function readEnvFile(value: unknown, location: SourceLocation, earlier: Variable
   if (format === "compose") return parseDotenv([{ name: path, text: content }], source, earlier);
   const { singleLine, multiLine } = splitMultilineValues(content);
   const literalValues = parseLiterally({ name: path, text: singleLine }, location);
-  warnIfDockerComposeParsesDifferently(literalValues, { name: path, text: singleLine }, location);
+  rejectAmbiguousValues(literalValues, { name: path, text: singleLine }, location);
   return { ...literalValues, ...parseDotenv([{ name: path, text: multiLine }], source) };
 }
 
@@ -104,10 +104,10 @@ function splitMultilineValues(content: string): { readonly singleLine: string; r
 }
 
 /**
- * Warns if docker compose and docker stack deploy would read a value differently. docker stack deploy reads values
+ * Fails if docker compose and docker stack deploy would read a value differently. docker stack deploy reads values
  * literally, whereas docker compose interprets them. The difference is easy to miss, especially in a password.
  */
-function warnIfDockerComposeParsesDifferently(
+function rejectAmbiguousValues(
   literalValues: Readonly<Record<string, string>>,
   file: DotenvFile,
   location: SourceLocation,
@@ -117,10 +117,9 @@ function warnIfDockerComposeParsesDifferently(
     (key) => (read?.[key] ?? literalValues[key]) !== literalValues[key],
   );
   if (differingKey === undefined) return;
-  const message = `the value of ${differingKey} is used literally, including any quotes, comments and dollar signs`;
-  warn(
+  fail(
     location,
-    `${file.name}: ${message}, unlike in docker compose; ${composeFormatHint}, or set format: raw if this is intended`,
+    `${file.name}: docker stack deploy keeps any quotes, comments and dollar signs in the value of ${differingKey}, but docker compose interprets them: ${composeFormatHint}, or "${envFileFormatKey}: raw" to keep the value as written`,
   );
 }
 

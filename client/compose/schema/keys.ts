@@ -1,23 +1,13 @@
-import { fail, noteHarmless, type SourceLocation, warn } from "../source-location.ts";
+import { fail, noteHarmless, type SourceLocation } from "../source-location.ts";
 import type { Parser } from "./parsers.ts";
 
 /*
  * Service keys that stacks do not support. The docker CLI silently drops some of these keys. Skein instead prints a
- * warning with the key's location, or an error that suggests an alternative. docs/reference/compose.md lists all keys.
+ * note, or an error that suggests an alternative. docs/reference/compose.md lists all keys.
  */
 
 /** Keys that an application does not depend on. For example, services reach each other's ports without `expose`. */
-const harmlessKeys: readonly string[] = ["attach", "develop", "expose", "pull_refresh_after"];
-
-const ignoredKeyReasons: Readonly<Record<string, string>> = {
-  annotations: "not supported by services; use labels",
-  cgroup_parent: "not supported by services",
-  cgroupns_mode: "not supported by services",
-  domainname: "not supported by services; append the domain to hostname",
-  external_links: "use networks",
-  mac_address: "not supported by services",
-  userns_mode: "not supported by services",
-};
+const harmlessKeys: readonly string[] = ["annotations", "attach", "cgroup_parent", "cgroupns_mode", "develop", "domainname", "expose", "external_links", "mac_address", "pull_refresh_after"];
 
 /** Keys that cause an error, because ignoring them would drop behaviour that the user relies on. */
 const unsupportedKeyHints: Readonly<Record<string, string>> = {
@@ -49,21 +39,18 @@ const keysAcceptingOnlyDefaults: Readonly<Record<string, readonly [usual: unknow
   isolation: ["default", "this requires Windows nodes; remove this key"],
   oom_kill_disable: [false, "use deploy.resources.reservations.memory and oom_score_adj"],
   use_api_socket: [false, "mount /var/run/docker.sock as a volume"],
+  userns_mode: ["host", "remove this key; set userns-remap in the Docker Engine configuration on each node"],
   uts: ["", "set hostname instead"],
 };
 
 /** Service keys that are accepted but have no effect. */
 export const ignoredKeys: readonly string[] = [
   ...harmlessKeys,
-  ...Object.keys(ignoredKeyReasons),
   ...Object.keys(keysAcceptingOnlyDefaults),
 ];
 
-/** Warns if the key has no effect. */
-export function warnAboutIgnoredKey(key: string, location: SourceLocation): void {
+export function noteIgnoredKey(key: string, location: SourceLocation): void {
   if (harmlessKeys.includes(key)) noteHarmless(location, key);
-  const reason = ignoredKeyReasons[key];
-  if (reason !== undefined) warn(location, `ignored: ${reason}`);
 }
 
 /** Validates the value of a key that is accepted but has no effect. */
@@ -71,7 +58,7 @@ export function createIgnoredKeyParser(key: string): Parser<unknown> {
   const [defaultValue, hint] = keysAcceptingOnlyDefaults[key] ?? [];
   if (hint === undefined) return () => undefined;
   return (value, location) => {
-    if (value !== defaultValue && String(value) !== String(defaultValue))
+    if (value !== "" && value !== defaultValue && String(value) !== String(defaultValue))
       fail(location, `"${value}" is not supported by services: ${hint}`);
   };
 }

@@ -1,4 +1,4 @@
-import { childLocation, fail, noteHarmless, type SourceLocation, warn } from "../source-location.ts";
+import { addError, childLocation, fail, noteHarmless, type SourceLocation } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
 import { findIpFamily } from "./ip.ts";
 import {
@@ -20,18 +20,16 @@ import {
 export type Network = ParserOutput<typeof stackNetwork>;
 type ServiceNetwork = ParserOutput<typeof serviceNetwork>;
 
-const ignoredAddressParser = ignored("addresses are assigned by the swarm");
-
 const serviceNetwork = record({
   aliases: listOf(text),
   driver_opts: options,
-  ipv4_address: ignoredAddressParser,
-  ipv6_address: ignoredAddressParser,
-  link_local_ips: ignoredAddressParser,
-  mac_address: ignoredAddressParser,
-  interface_name: ignored("interface names are assigned by the nodes"),
-  priority: ignored("networks are attached in alphabetical order"),
-  gw_priority: ignored("outbound traffic always uses the node's default route"),
+  ipv4_address: ignored,
+  ipv6_address: ignored,
+  link_local_ips: ignored,
+  mac_address: ignored,
+  interface_name: ignored,
+  priority: ignored,
+  gw_priority: ignored,
 });
 
 /** Parses a service's networks: a list of names, or a mapping with settings. */
@@ -44,11 +42,7 @@ export const serviceNetworks: Parser<Readonly<Record<string, ServiceNetwork | nu
 export const networkMode: Parser<string | undefined> = (value, location) => {
   const mode = text(value, location);
   if (mode === "host" || mode === "none") return mode;
-  if (mode === "bridge")
-    return warn(
-      location,
-      "bridge is ignored, because it is limited to one node; the stack's default network is used instead",
-    ) as undefined;
+  if (mode === "bridge") return noteHarmless(location, "network_mode: bridge");
   if (mode === "" || mode === "default") return undefined;
   const [kind] = mode.split(":");
   if (kind !== "service" && kind !== "container") {
@@ -99,7 +93,7 @@ function isIpv6Pool({ subnet = "" }: ParserOutput<typeof pool>): boolean {
 function withoutDisabledPools(settings: Network, location: SourceLocation): Network {
   const config = settings.ipam?.config ?? [];
   if (settings.enable_ipv6 !== false || !config.some(isIpv6Pool)) return settings;
-  warn(childLocation(location, "ipam"), "the IPv6 subnet is ignored, because enable_ipv6 is false");
+  noteHarmless(location, "an IPv6 subnet without enable_ipv6");
   return { ...settings, ipam: { ...settings.ipam, config: config.filter((item) => !isIpv6Pool(item)) } };
 }
 
@@ -128,13 +122,23 @@ const ipamDriver: Parser<string> = (value, location) => {
 
 const driverOptions: Parser<Readonly<Record<string, string>>> = (value, location) => {
   const input = Object.entries(options(value, location));
+  for (const [key, setting] of input) {
+    if (restrictingBridgeOptions[key.replace("com.docker.network.bridge.", "")]?.test(setting) === true)
+      addError(
+        childLocation(location, key),
+        "not supported by services: overlay networks cannot enforce this option; use internal: true, separate networks, or an address in each port",
+      );
+  }
   const [bridgeOption] = input.filter(isBridgeOption);
   if (bridgeOption !== undefined)
-    warn(
-      childLocation(location, bridgeOption[0]),
-      "ignored: this option applies to bridge networks, not overlay networks",
-    );
+    noteHarmless(location, "options of the bridge driver");
   return Object.fromEntries(input.filter((option) => !isBridgeOption(option)));
+};
+
+const restrictingBridgeOptions: Readonly<Record<string, RegExp>> = {
+  enable_icc: /^(false|0)$/i,
+  enable_ip_masquerade: /^(false|0)$/i,
+  host_binding_ipv4: /^(?!0\.0\.0\.0$)./,
 };
 
 function isBridgeOption([key]: readonly [string, string]): boolean {
@@ -145,7 +149,7 @@ const stackNetwork = record({
   name: objectName,
   driver,
   driver_opts: driverOptions,
-  ipam: record({ driver: ipamDriver, config: pools, options: ignored("addresses are assigned by the managers") }),
+  ipam: record({ driver: ipamDriver, config: pools, options: ignored }),
   external,
   internal: bool,
   attachable: bool,
@@ -154,18 +158,19 @@ const stackNetwork = record({
   labels: pairs,
 });
 
-const ignoredExternalSettingParser = ignored("an external network keeps its existing settings");
+const externalRestriction = "an external network keeps its existing settings: set this when you create the network, and remove this key";
 const externalNetwork: Parser<Network> = record({
   name: objectName,
   external,
-  driver: ignoredExternalSettingParser,
-  driver_opts: ignoredExternalSettingParser,
-  ipam: ignoredExternalSettingParser,
-  internal: ignoredExternalSettingParser,
-  attachable: ignoredExternalSettingParser,
-  enable_ipv4: ignoredExternalSettingParser,
-  enable_ipv6: ignoredExternalSettingParser,
-  labels: ignoredExternalSettingParser,
+  driver: ignored,
+  driver_opts: (value, location) =>
+    isMapping(value) && "encrypted" in value ? fail(location, externalRestriction) : ignored(value, location),
+  ipam: ignored,
+  internal: (value, location) => (bool(value, location) ? fail(location, externalRestriction) : undefined),
+  attachable: ignored,
+  enable_ipv4: ignored,
+  enable_ipv6: ignored,
+  labels: ignored,
 });
 
 /** Parses a top-level network. */
@@ -182,5 +187,5 @@ function isExternalValue(value: unknown, location: SourceLocation): boolean {
 }
 
 function parseEnableIpv4(value: unknown, location: SourceLocation): boolean | undefined {
-  return bool(value, location) || (warn(location, "ignored: networks always have IPv4 addresses") as undefined);
+  return bool(value, location) || noteHarmless(location, "enable_ipv4");
 }

@@ -1,7 +1,7 @@
 import { parseDuration } from "../../text/duration.ts";
 import { parseBytes } from "../../text/size.ts";
 import { cut, findClosestWord, splitShellWords } from "../../text/strings.ts";
-import { attempt, childLocation, fail, recordLocation, type SourceLocation, warn } from "../source-location.ts";
+import { addError, attempt, childLocation, fail, recordLocation, type SourceLocation, noteHarmless } from "../source-location.ts";
 import { describeValue } from "../tree.ts";
 
 /** Converts a YAML value to a typed value, or fails with the value's source location. */
@@ -35,7 +35,7 @@ export function record<Definition extends Fields>(
       const itemLocation = childLocation(location, key);
       const parser = fields[key];
       if (key.startsWith("x-") && parser === undefined) {
-        warnAboutStraySkeinKey(key, itemLocation);
+        rejectStraySkeinKey(key, itemLocation);
         continue;
       }
       options.onKey?.(key, itemLocation);
@@ -52,16 +52,14 @@ export function record<Definition extends Fields>(
 }
 
 /** Extension keys are ignored, so a misplaced or misspelled `x-skein` would silently remove routes and backups. */
-function warnAboutStraySkeinKey(key: string, location: SourceLocation): void {
+function rejectStraySkeinKey(key: string, location: SourceLocation): void {
   const { path, source } = location;
   // At the top level, such a key may hold a YAML anchor for the services.
   const isStray =
     path[0] === "services"
       ? findClosestWord(key.slice("x-".length), ["skein"]) !== undefined
       : path.join() === "x-skein" && !source.hasAnchor?.(path);
-  if (!isStray) return;
-  source.strayKeys.push(path);
-  warn(location, "ignored, so the service gets none of these settings: write x-skein directly under the service");
+  if (isStray) addError(location, "no service would get these settings: write x-skein directly under the service");
 }
 
 /** Parses a mapping from names to values of one type. */
@@ -215,10 +213,9 @@ export function nullable<Value>(parser: Parser<Value>): Parser<Value | null> {
   return (value, location) => (value === null ? null : parser(value, location));
 }
 
-/** Returns a parser that accepts any value, and warns that the key is ignored. */
-export function ignored(reason: string): Parser<undefined> {
-  // The cast is safe, because `warn` returns nothing.
-  return (_, location) => warn(location, `ignored: ${reason}`) as undefined;
+/** Accepts any value of a key that a stack can do without. */
+export function ignored(_: unknown, location: SourceLocation): undefined {
+  return noteHarmless(location, String(location.path.at(-1)));
 }
 
 export function oneOfStrings<Choice extends string>(...allowed: readonly Choice[]): Parser<Choice> {

@@ -1,10 +1,9 @@
 import { omit } from "../../../base/collections.ts";
-import { isIpv4 } from "../../../base/ip/address.ts";
 import { publishOnLabel } from "../../../model/labels/load-balancing.ts";
 import { isDatabasePort } from "../../../model/network/database-ports.ts";
 import { parsePortShortSyntax } from "../../service/spec/publish.ts";
 import { consumeBudget } from "../load/parse-budget.ts";
-import { addError, childLocation, fail, recordLocation, type SourceLocation, warn } from "../source-location.ts";
+import { addError, childLocation, fail, recordLocation, type SourceLocation } from "../source-location.ts";
 import { findIpFamily } from "./ip.ts";
 import { between, listOf, oneOfIgnoringCase, type Parser, type ParserOutput, record, text } from "./parsers.ts";
 
@@ -85,58 +84,20 @@ function parseHostIp(input: string, location: SourceLocation): string | undefine
 type PortLocator = (port: Port) => SourceLocation;
 
 /**
- * Returns the ports that can be published exactly as the file specifies. All ports of a service must use the same host
- * addresses. If one port is restricted to fewer addresses than the others, it is dropped, so that it is not exposed
- * more widely than intended. If the same port is listed both for all addresses and for a specific address, the entry
- * with the specific address is redundant.
+ * All ports of a service must use the same host addresses. If the same port is listed both for all addresses and for a
+ * specific address, the entry with the specific address is redundant, and is dropped.
  */
 export function selectPublishablePorts(all: readonly Port[], locate: PortLocator): readonly Port[] {
   const unrestrictedPorts = new Set(all.filter((port) => !isRestricted(port)).map(formatPort));
   const restrictedPorts = all.filter((port) => isRestricted(port) && !unrestrictedPorts.has(formatPort(port)));
-  if (unrestrictedPorts.size > 0) {
-    warnPerEntry(restrictedPorts, locate, (address) => formatPortNotPublishedWarning(address, "all addresses"));
-    return all.filter((port) => !isRestricted(port));
+  const [first = "", second] = getHostAddresses(restrictedPorts);
+  const other = unrestrictedPorts.size > 0 ? "all addresses" : haveSameAddresses(restrictedPorts) ? undefined : second;
+  const port = restrictedPorts.find(({ host_ip: address }) => address === first);
+  if (port !== undefined && other !== undefined) {
+    const message = `all ports of a service must be published on the same addresses, but some use ${first} and some use ${other}`;
+    addError(locate(port), `${message}: remove this port, or split the service into two services`);
   }
-  return selectPortsWithSameAddresses(restrictedPorts, locate);
-}
-
-/**
- * Drops ports until the remaining ports all use the same host addresses. IPv6 ports are dropped first. Loopback ports
- * are dropped next, because they are reachable only from the node itself and are usually meant for debugging.
- */
-function selectPortsWithSameAddresses(ports: readonly Port[], locate: PortLocator): readonly Port[] {
-  if (haveSameAddresses(ports)) return ports;
-  const ipv4 = ports.filter((port) => isIpv4(port.host_ip ?? ""));
-  if (ipv4.length > 0 && ipv4.length < ports.length) {
-    warnPerEntry(
-      ports.filter((port) => !isIpv4(port.host_ip ?? "")),
-      locate,
-      (address) => formatPortNotPublishedWarning(address, "the IPv4 addresses"),
-    );
-    return selectPortsWithSameAddresses(ipv4, locate);
-  }
-  const nonLoopbackPorts = ports.filter((port) => !isLoopback(port));
-  const [first] = nonLoopbackPorts;
-  if (first !== undefined && haveSameAddresses(nonLoopbackPorts)) {
-    const addressList = `${getHostAddresses(nonLoopbackPorts).join(" and ")}`;
-    warnPerEntry(ports.filter(isLoopback), locate, (address) => formatPortNotPublishedWarning(address, addressList));
-    return nonLoopbackPorts;
-  }
-  const [firstAddress, other] = getHostAddresses(first === undefined ? ports : nonLoopbackPorts);
-  const last = ports.find((port) => port.host_ip === other);
-  const message = `all ports of a service must be published on the same addresses, but some use ${firstAddress} and some use ${other}`;
-  if (last !== undefined) addError(locate(last), `${message}: split the service into two services`);
-  return ports;
-}
-
-function formatPortNotPublishedWarning(address: string, addressList: string): string {
-  return `not published: this port is restricted to ${address}, but all ports of a service must be published on the same addresses (here, ${addressList})`;
-}
-
-/** Warns once for each entry in the file instead of once for each port, because an entry may be a port range. */
-function warnPerEntry(ports: readonly Port[], locate: PortLocator, message: (address: string) => string): void {
-  const entries = new Map(ports.map((port) => [locate(port), port.host_ip ?? ""]));
-  for (const [location, address] of entries) warn(location, message(address));
+  return unrestrictedPorts.size > 0 ? all.filter((each) => !isRestricted(each)) : restrictedPorts;
 }
 
 function haveSameAddresses(ports: readonly Port[]): boolean {
@@ -146,10 +107,6 @@ function haveSameAddresses(ports: readonly Port[]): boolean {
 
 function getHostAddresses(ports: readonly Port[]): readonly string[] {
   return [...new Set(ports.flatMap(({ host_ip: address }) => address ?? []))].toSorted();
-}
-
-function isLoopback({ host_ip: address = "" }: Port): boolean {
-  return address.startsWith("127.") || address === "::1";
 }
 
 /**

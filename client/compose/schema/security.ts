@@ -1,6 +1,6 @@
 import type { ContainerSpec } from "../../api/service-spec.ts";
 import { isDeepEqual } from "../../equal.ts";
-import { warn } from "../source-location.ts";
+import { addError, noteHarmless } from "../source-location.ts";
 import { listOf, type Parser, text } from "./parsers.ts";
 
 type Privileges = NonNullable<ContainerSpec["Privileges"]>;
@@ -14,11 +14,17 @@ const supportedOptions: Readonly<Record<string, Privileges>> = {
   "label:disable": { SELinuxContext: { Disable: true } },
 };
 
-/** Parses `security_opt` in docker run syntax. Options that services do not support are ignored with a warning. */
+/** The engine's defaults, and an option that only lifts a restriction. A container is no less confined without them. */
+const dispensableOptions: readonly string[] = ["apparmor:docker-default", "seccomp:builtin", "systempaths:unconfined"];
+
+/** Parses `security_opt` in docker run syntax. */
 export const securityOptions: Parser<Privileges> = (value, location) => {
   const options = listOf((item, at) => {
-    const option = supportedOptions[text(item, at).replace("=", ":")];
-    if (option === undefined) warn(at, `ignored: services support only ${Object.keys(supportedOptions).join(", ")}`);
+    const input = text(item, at).replace("=", ":");
+    const option = supportedOptions[input];
+    if (dispensableOptions.includes(input)) noteHarmless(at, `security_opt: ${input}`);
+    else if (option === undefined)
+      addError(at, `not supported by services: remove this option, or use ${Object.keys(supportedOptions).join(", ")}`);
     return option ?? {};
   })(value, location);
   return Object.fromEntries(options.flatMap((option) => Object.entries(option)));

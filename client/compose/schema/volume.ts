@@ -26,7 +26,7 @@ const longSyntax = record({
     create_host_path: bool,
     recursive: oneOfStrings("enabled", "disabled", "writable", "readonly"),
   }),
-  volume: record({ nocopy: bool, subpath: text, labels: ignored("set labels in the top-level volumes section") }),
+  volume: record({ nocopy: bool, subpath: text, labels: ignored }),
   image: record({ subpath: text }),
   tmpfs: record({ size, mode: fileMode }),
   cluster: record({}),
@@ -100,6 +100,7 @@ function parseVolumeModes(modes: string | undefined, location: SourceLocation): 
     else if (propagation !== undefined) result = { ...result, bind: { propagation } };
     else if (mode === "z" || mode === "Z") noteHarmless(location, relabeling);
     else if (["cached", "consistent", "delegated"].includes(mode)) noteHarmless(location, `:${mode}`);
+    else if (/^(ro|read[-_]?only)$/i.test(mode)) fail(location, `unknown volume option "${mode}": write "ro"`);
     else if (mode !== "rw") warn(location, `the volume option "${mode}" is ignored`);
   }
   return result;

@@ -1,3 +1,4 @@
+import { invalid } from "../../../base/error.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
 import {
@@ -93,19 +94,20 @@ function isSameReference(left: string, right: string): boolean {
 }
 
 /**
- * Returns a warning if the client resolved the image tag in a registry although the service's stack has a pushed image
- * with the same tag.
+ * Throws if the client resolved a new image's tag in a registry, although the service's stack has a pushed image with
+ * the same tag. Either image may be the outdated one. A digest in the compose file settles the question.
  */
-export function getIgnoredPushedImageWarnings(view: View, { Labels, TaskTemplate }: ServiceSpec): readonly string[] {
+export function rejectAmbiguousImage(view: View, { Labels, TaskTemplate }: ServiceSpec, before: ServiceSpec | undefined): void {
   const { Image: reference } = TaskTemplate.ContainerSpec;
+  if (reference === before?.TaskTemplate.ContainerSpec.Image || Labels["com.docker.stack.image"] === reference) return;
   const [stack, digest] = [getStackName(Labels), getReferenceDigest(reference)];
-  if (digest === undefined || !hasTag(reference) || resolveStoredImage(view, stack, reference) !== undefined) return [];
+  if (digest === undefined || !hasTag(reference) || resolveStoredImage(view, stack, reference) !== undefined) return;
   const pushedImage = resolveStoredTag(view, stack, reference);
-  if (pushedImage === undefined) return [];
+  if (pushedImage === undefined) return;
   const name = normalizeTag(reference);
-  return [
-    `the service uses ${name} from a registry instead of the pushed image with that name: to use the pushed image, specify ${name}@${pushedImage.id}`,
-  ];
+  throw invalid(
+    `${name} names both a pushed image and another image in a registry: specify ${name}@${pushedImage.id} for the pushed image, or run "skein image rm ${name}"`,
+  );
 }
 
 /**

@@ -22,7 +22,7 @@ import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
 import { jsonList } from "../http/json-list.ts";
 import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
-import { pinStoredImage } from "../image/pin.ts";
+import { pinStoredImage, rejectAmbiguousImage } from "../image/pin.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import { keepExtensionLabels } from "./extension-labels.ts";
 import { listSpecWarnings, parseRegistryAuth } from "./service-request.ts";
@@ -79,6 +79,7 @@ export async function handleCreateService(manager: ManagerBackend, call: Call): 
     namedSpec,
     existing && getRequestedService(existing),
   );
+  rejectAmbiguousImage(manager.view(), spec, existing && getRequestedService(existing).spec);
   const registryAuth = parseRegistryAuth(call);
   const auth = registryAuth === undefined ? {} : { registryAuth };
   const command = {
@@ -131,6 +132,7 @@ export async function handleUpdateService(manager: ManagerBackend, call: Call): 
     warnings: labelWarnings,
     ...origin
   } = rollback ? { spec: sentSpec, warnings: [] } : keepExtensionLabels(manager.view(), call, sentSpec, service);
+  if (!rollback) rejectAmbiguousImage(manager.view(), spec, before);
   const updateResult = await manager.submit(
     {
       kind: "updateService",

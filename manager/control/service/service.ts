@@ -49,6 +49,7 @@ import type { Context } from "../context.ts";
 import { getVolumeWarnings } from "../volume.ts";
 import { withForcedRestart } from "./force-update.ts";
 import { finalizeManualRollback, getInitialUpdateStatus, getRetryStatus, holdUpdate } from "./held-update.ts";
+import { rejectIneffectiveSettings } from "./ineffective-settings.ts";
 import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJobFields } from "./job.ts";
 import { withSlotOrder } from "./slot-order.ts";
 import { asComposeSpec, isFromComposeFile } from "./stack.ts";
@@ -72,6 +73,7 @@ export function createService(
   }
   const scaledSpec = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
   if (command.isStackRevision !== true) rejectSecondDatabaseServer(draft, command.spec);
+  if (command.isStackRevision !== true) rejectIneffectiveSettings(draft, undefined, command.spec);
   const { spec } = scaledSpec;
   const warnings = checkWithFeatures(draft, spec, {
     service: undefined,
@@ -150,6 +152,7 @@ function replaceSpec(
   context: Context,
 ): CommandResult {
   rejectNameOrModeChange(service.spec, command.spec);
+  rejectIneffectiveSettings(draft, service.spec, command.spec);
   const resolved = withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service));
   const isDeploy = isFromComposeFile(draft, command.spec);
   const { spec: requested, ...scale } = applyRequestedReplicas(

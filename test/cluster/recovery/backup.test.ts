@@ -209,7 +209,6 @@ withAge("writes a backup that every recipient can decrypt with the standard `age
   writeFileSync(
     path("windows.key"),
     `\ufeff${readFileSync(path("b.key"), "utf8").replaceAll("\n", "\r\n")}`,
-    "utf16le",
   );
   expect(await restore(await cluster.start("r1"), "swarm.age", "windows.key")).toMatchObject({ exitCode: 0 });
 });

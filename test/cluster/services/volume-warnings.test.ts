@@ -30,8 +30,8 @@ function previewWithVolume(data: object): Promise<string> {
   return getWarnings("stack deploy --dry-run --resolve-image=never shop");
 }
 
-test("warns about an external volume only if no node has it", async () => {
-  expect(await previewWithVolume({ external: true, name: "typo" })).toContain("external volume typo");
+test("rejects an external volume only if no node has it", async () => {
+  await expect(previewWithVolume({ external: true, name: "typo" })).rejects.toThrow("external volume typo");
   expect(await previewWithVolume({ external: true, name: "db_data" })).not.toContain("external volume");
   expect(await previewWithVolume({ name: "new" })).toBe("");
 });

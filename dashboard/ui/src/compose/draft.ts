@@ -71,13 +71,13 @@ export function readDraft(
     stack: draft.stack || undefined,
     readText: (path) => {
       const bytes = read(path);
-      return bytes && decodeText(bytes);
+      return bytes && decodeText(bytes, path);
     },
   });
   const stack = draft.stack || files.compose.name;
   const project = { directory: "/", open: (path: string) => toProjectFile(path, read(path)) };
   const loadedCompose = convertLocalMounts(files, { stack: stack || "stack", project, state });
-  const { compose, disabled, strayKeyServices } = loadedCompose;
+  const { compose, disabled, writtenName } = loadedCompose;
   const plan = checkStack(loadedCompose, stack || "stack", (path) => toBase64(read(path) ?? throwMissingFile(path)));
   if (!stack) throw new CliError("A stack name is required. Enter it in the Stack field.");
   // Reject a stack that the user may not access. Otherwise the plan would list all of the stack's objects as new,
@@ -107,7 +107,7 @@ export function readDraft(
       stack,
       compose,
       disabled,
-      strayKeyServices,
+      writtenName,
       variables: listVariableUses(Object.keys(compose.services ?? {}), loadedCompose.diagnostics),
       plan,
       options,
@@ -131,7 +131,7 @@ function toProjectFile(path: string, bytes: Uint8Array | undefined): ProjectFile
   if (bytes === undefined)
     throw new CliError("is missing (drop a file on this page, or upload a directory with 'skein stack deploy')");
   // Browsers do not expose file modes.
-  return { path, size: bytes.length, isExecutable: decodeText(bytes.subarray(0, 2)) === "#!", read: () => bytes };
+  return { path, size: bytes.length, isExecutable: bytes[0] === 0x23 && bytes[1] === 0x21, read: () => bytes };
 }
 
 function throwMissingFile(path: string): never {
@@ -151,8 +151,11 @@ function getRegistryAuthHeader({ registry, username, password }: Draft, image: s
 export async function addDroppedFiles(draft: Draft, dropped: readonly File[]): Promise<Partial<Draft>> {
   const oversizedFile = dropped.find(({ size }) => size > maxFileBytes);
   if (oversizedFile !== undefined) throw new Error(`${oversizedFile.name} exceeds the 1 MiB limit for stack files.`);
+  // The other files may be binary, such as a keystore.
   const texts = await Promise.all(
-    dropped.map(async (file) => ({ file, text: decodeText(new Uint8Array(await file.arrayBuffer())) })),
+    dropped
+      .filter(({ name }) => /\.(ya?ml|env)$|compose/i.test(name))
+      .map(async (file) => ({ file, text: decodeText(new Uint8Array(await file.arrayBuffer()), file.name) })),
   );
   // A file with services is not the main file if another file includes or extends it.
   const isReferenced = ({ name }: File): boolean =>

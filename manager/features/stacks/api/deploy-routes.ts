@@ -20,7 +20,7 @@ import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../a
 import { getIdParameter } from "../../../api/command-route.ts";
 import { parseIdempotencyKey } from "../../../api/forwarding/idempotency.ts";
 import { parseJson, readJson } from "../../../api/http/body.ts";
-import { getIgnoredPushedImageWarnings, pinStoredImage } from "../../../api/image/pin.ts";
+import { pinStoredImage, rejectAmbiguousImage } from "../../../api/image/pin.ts";
 import { getReservedNames, listExtensionLabels, listStackServices } from "../../../api/routes/extension-labels.ts";
 import { parseRegistryAuth } from "../../../api/routes/service-request.ts";
 import { permissionError } from "../../../authz/rbac/errors.ts";
@@ -91,6 +91,10 @@ function* toDeployCommand(
   const content = yield* joinContent(stack, [...parts, yield* parseContent(request)]);
   const services = yield* mapPausably(content.Services, (service) => toRequestedService(manager, stack, service));
   const builtNames = new Set(content.Services.flatMap(({ Spec, Built }) => (Built === true ? [Spec.Name] : [])));
+  // This check depends on the images that the caller may see.
+  yield* mapPausably(services.filter(({ spec }) => !builtNames.has(spec.Name)), ({ spec }) =>
+    rejectAmbiguousImage(manager.view(), spec, findStackService(manager.view(), stack, spec.Name)?.spec),
+  );
   const { names: dnsNames } = getReservedNames(StackNames, listStackServices(manager.view(), stack));
   return {
     kind: "deployStack",
@@ -104,18 +108,8 @@ function* toDeployCommand(
     ...(dnsNames && { dnsNames }),
     ...(Prune === true && { pruneExcept: getPruneExceptions(content, Keep) }),
     inactive: Keep?.Services ?? [],
-    // The command rejects an invalid spec.
-    warnings: yield* flatMapPausably(services, ({ spec }) =>
-      builtNames.has(spec.Name) ? [] : tolerateInvalidSpec(() => listImageWarnings(manager, stack, spec), []),
-    ),
+    warnings: [],
   };
-}
-
-/** The only warning about the request itself. It depends on the images that the caller may see. */
-function listImageWarnings(manager: ManagerBackend, stack: string, spec: ServiceSpec): readonly string[] {
-  const view = manager.view();
-  const current = findStackService(view, stack, spec.Name)?.spec.TaskTemplate.ContainerSpec.Image;
-  return current === spec.TaskTemplate.ContainerSpec.Image ? [] : getIgnoredPushedImageWarnings(view, spec);
 }
 
 function toRequestedService(

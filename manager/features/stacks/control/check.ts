@@ -21,11 +21,11 @@ import { isSameStackObject } from "../../../control/service/stack.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
 import { rejectRenamedWriters } from "../../../volume/writers.ts";
 import { findStackService, listServices } from "../history.ts";
+import { rejectIneffectiveSettings } from "../../../control/service/ineffective-settings.ts";
 import { runsOnDeploy } from "../jobs.ts";
 import { mapNetworks, toRecordedSpec } from "../recorded-spec.ts";
 import { summarize } from "../warnings/summarize.ts";
 import { compareStates } from "../warnings/transition.ts";
-import { listUrlCountNotes } from "../warnings/url-count.ts";
 import { listCostNotes, listWarnings } from "../warnings/warnings.ts";
 import { resolveFiles, storeFiles, withoutDraftIds } from "./files.ts";
 import { requireAuthServices } from "./forward-auth.ts";
@@ -89,6 +89,10 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
       return { ...service, spec: withoutNewOrderLabel(findStackService(draft, stack, spec.Name), spec) };
     }),
   );
+  // An update checks its own spec. A preview has stricter rules for external volumes.
+  if (rollbackTo === undefined && proposal.preview === undefined)
+    for (const { spec } of requested)
+      if (draft.serviceByName(spec.Name) === undefined) rejectIneffectiveSettings(draft, undefined, spec);
   const [specs, existing] = [requested.map(({ spec }) => spec), listServices(draft, stack)];
   const handledNames = new Set([...specs.map(({ Name }) => Name), ...pruned]);
   const others = existing.filter(({ spec }) => !handledNames.has(spec.Name) && !isReservation(spec));
@@ -122,7 +126,6 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
   const final = yield* listWarnings(transition, { unlisted, losses }, actor.context);
   notes.unshift(...final.notes);
   notes.push(...(yield* listCostNotes(transition, rollbackTo !== undefined, actor.context)));
-  notes.push(...(yield* listUrlCountNotes(transition)));
   const confirmations = [...losses.map(({ Message }) => Message)];
 
   const allWarnings = [...new Set([...final.warnings, ...warnings, ...files.warnings])];

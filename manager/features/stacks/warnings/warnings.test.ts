@@ -159,16 +159,15 @@ test("counts the removed routes and the warnings that would not fit into a revis
   ]);
 });
 
-test.each([
-  [31, []],
-  [32, [expect.stringContaining("stack shop has 102400 route URLs (combinations of a host and a path)")]],
-])("notes the cost of %i services with 3,200 URLs each", { timeout: 60_000 }, async (length, notes) => {
+test("rejects a stack with more than 100,000 URLs", { timeout: 60_000 }, async () => {
   const hosts = Array.from({ length: 100 }, (_, index) => `h${index}.test`);
   const toRoute = (name: string) =>
     `skein.http.${name}.host=${hosts} skein.http.${name}.port=80 skein.http.${name}.path=/${name}`;
   const toService = (key: string) => Array.from({ length: 32 }, (_, index) => toRoute(`${key}r${index}`)).join(" ");
-  const file = Object.fromEntries(Array.from({ length }, (_, index) => [`s${index}`, toService(`s${index}`)]));
-  expect((await cluster.admin.deploy(file, { DryRun: true })).Notes ?? []).toEqual(notes);
+  const deploy = (length: number) =>
+    cluster.admin.deploy(Object.fromEntries(Array.from({ length }, (_, index) => [`s${index}`, toService(`s${index}`)])), { DryRun: true });
+  expect((await deploy(31)).Notes ?? []).toEqual([]);
+  await expect(deploy(32)).rejects.toThrow("would have 102400 URLs");
 });
 
 describe("history", () => {
