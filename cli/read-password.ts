@@ -1,8 +1,8 @@
-import { decodeText } from "../client/text/encoding.ts";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { CliError } from "../client/error.ts";
 import type { Terminal } from "../client/terminal.ts";
+import { decodeText } from "../client/text/encoding.ts";
 import { readStdin } from "./read-limited.ts";
 
 /** Reads a line from the terminal without echo, or the first line of piped input. */

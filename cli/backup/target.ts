@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { getErrorMessage } from "../../base/error.ts";
 import { ApiError } from "../../client/api/api.ts";
-import { decodeText } from "../../client/text/encoding.ts";
 import { CliError } from "../../client/error.ts";
+import { decodeText } from "../../client/text/encoding.ts";
 import { optionalField } from "../../client/text/strings.ts";
 import type { TargetRequest, TargetSummary } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";

@@ -164,9 +164,7 @@ describe("stack deploy", () => {
     if (obstacle === "no Dockerfile") rmSync(join(directory, "Dockerfile"));
     const flags = obstacle === "--no-build" ? [obstacle] : [];
     const stderr =
-      flags.length > 0
-        ? ""
-        : expect.stringMatching(/^note: compose.yml:1:\d+ app:1 is pulled instead of built/);
+      flags.length > 0 ? "" : expect.stringMatching(/^note: compose.yml:1:\d+ app:1 is pulled instead of built/);
     expect(await deploy(...flags)).toMatchObject({ exitCode: 0, stderr });
     expect({ image: getImage("web"), calls: docker.takeCalls() }).toEqual({ image: "app:1", calls: [] });
 

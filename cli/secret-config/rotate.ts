@@ -1,5 +1,5 @@
 import { CliError } from "../../client/error.ts";
-import { getPreviousUpdateStartTime } from "../../client/service/convergence.ts";
+import { getPreviousUpdateStartTime } from "../../client/service/rollout.ts";
 import { waitForServices } from "../../client/service/wait.ts";
 import { listRotationWarnings, planRotation, storeVersion, switchServices } from "../../client/stack/rotation.ts";
 import type { SecretConfigKind } from "../../client/stack/secret-config.ts";

@@ -1,5 +1,5 @@
 import type { PortConfig } from "../../client/api/service-spec.ts";
-import { isStopped } from "../../client/service/convergence.ts";
+import { isStopped } from "../../client/service/rollout.ts";
 import { withoutDigest } from "../../client/text/image.ts";
 import { compareNatural, compareStrings } from "../../client/text/strings.ts";
 import { shortId } from "../../client/text/table.ts";

@@ -1,7 +1,7 @@
 import { type Api, ignoreNotFound } from "../../client/api/api.ts";
 import { encodeFilters } from "../../client/api/filters.ts";
 import { namespaceLabel } from "../../client/compose/convert/stack-plan.ts";
-import { isStopped } from "../../client/service/convergence.ts";
+import { isStopped } from "../../client/service/rollout.ts";
 import { formatTimeLeft, previewsPath, sortWithPreviews } from "../../client/stack/previews.ts";
 import { listRevisions } from "../../client/stack/revisions.ts";
 import type { Service } from "../../model/api/responses.ts";

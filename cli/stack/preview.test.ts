@@ -79,7 +79,9 @@ test("a dry run predicts the outcome of a deploy", async () => {
     "create config shop_site.3: new content",
     // The history keeps the first version.
   ]);
-  await expect(deploy({ ...other, networks: { default: { internal: true } } })).rejects.toThrow("differs from the file in internal");
+  await expect(deploy({ ...other, networks: { default: { internal: true } } })).rejects.toThrow(
+    "differs from the file in internal",
+  );
   await expect(deploy(shop({ deploy: { mode: "global" } }), "--dry-run")).rejects.toThrow("from replicated to global");
 });
 

@@ -123,10 +123,13 @@ test("accepts Markdown code fences and no-break spaces inside values", async () 
   expect(service).toMatchObject({ labels: { a: "5\u00a0km", b: "\u00a0", c: "```\nx:\u00a0y\n" } });
 });
 
-test.each([Buffer.from("\uFEFFWHO=me", "utf16le"), Buffer.from("WHO=caf\xe9", "latin1")])("rejects a .env file that is not UTF-8 (case %#)", async (bytes) => {
-  const { exitCode, stderr } = await config(web("user: $WHO"), { ".env": bytes });
-  expect([exitCode, stderr]).toEqual([1, expect.stringContaining(".env is not valid UTF-8")]);
-});
+test.each([Buffer.from("\uFEFFWHO=me", "utf16le"), Buffer.from("WHO=caf\xe9", "latin1")])(
+  "rejects a .env file that is not UTF-8 (case %#)",
+  async (bytes) => {
+    const { exitCode, stderr } = await config(web("user: $WHO"), { ".env": bytes });
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(".env is not valid UTF-8")]);
+  },
+);
 
 test("reads env files with CR line endings", async () => {
   const service = await webService(web("user: $WHO\n    env_file: app.env"), {

@@ -2,7 +2,7 @@ import type { Service } from "../../model/api/responses.ts";
 import type { RouteSummary } from "../../model/api/route-responses.ts";
 import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
-import type { Convergence } from "./convergence.ts";
+import type { Rollout } from "./rollout.ts";
 
 /**
  * Returns the IDs of the services whose basic authentication secret a proxy is still loading. Sends no request if no
@@ -23,11 +23,8 @@ export async function listServicesLoadingUsers(
 }
 
 /** A service has not converged until its users can log in. */
-export function withLoadingUsers(view: Convergence): Convergence {
-  if (view.status.kind !== "settled") return view;
-  return {
-    ...view,
-    status: { kind: "working" },
-    note: "waiting for the proxies to load the basic authentication secret",
-  };
+export function withLoadingUsers(rollout: Rollout): Rollout {
+  if (rollout.Outcome !== "converged") return rollout;
+  const Text = "waiting for the proxies to load the basic authentication secret";
+  return { ...rollout, Outcome: "starting", Note: { Kind: "proxies", Text } };
 }

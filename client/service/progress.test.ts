@@ -1,33 +1,22 @@
 import { expect, test } from "vitest";
-import type { Convergence } from "./convergence.ts";
 import { formatProgressChanges } from "./progress.ts";
+import type { Rollout } from "./rollout.ts";
 
-const view = (error: string): Convergence => ({
-  name: "web",
-  running: 0,
-  desired: 1,
-  targetState: "running",
-  note: "",
-  monitorMs: 0,
-  status: { kind: "working" },
-  slots: [{ name: "web.1", state: "ready", error, isRunning: false, hasFailedPermanently: false }],
+const view = (error?: string, id?: string): Rollout => ({
+  ...{ name: "web", hasRoutes: false, State: "starting", Outcome: "starting", Goal: "running", Done: 0, Desired: 1 },
+  Replicas: [{ Name: "web.1", State: "ready", IsDone: false, ...(error && { Error: error, ErrorID: id }) }],
 });
 
-test("logs each restart attempt only once", () => {
-  const errors = ["", "restarting in 1m5s, attempt 1: boom", "restarting in 59s, attempt 1: boom"];
-  const views = [...errors, "restarting in 2m, attempt 2: boom"].map(view);
-  const lines = views.flatMap((after, at) => formatProgressChanges(at === 0 ? [] : [views[at - 1] ?? after], [after]));
-  expect(lines).toEqual([
+test("logs an error once, although its countdown changes", () => {
+  const views = [
+    view(),
+    view("restarting in 1m5s, attempt 1: boom", "a"),
+    view("restarting in 59s, attempt 1: boom", "a"),
+    view("restarting in 2m, attempt 2: boom", "b"),
+  ];
+  expect(views.flatMap((after, at) => formatProgressChanges(views.slice(0, at).slice(-1), [after]))).toEqual([
     "web: 0/1 running",
     "web.1: restarting in 1m5s, attempt 1: boom",
     "web.1: restarting in 2m, attempt 2: boom",
   ]);
-});
-
-test("prints the outage of a node once, although its duration grows", () => {
-  const toView = (duration: string) => {
-    const slots = [{ name: "db.1", error: `node has been down for ${duration}; task state is unknown` }];
-    return { name: "db", running: 0, desired: 1, targetState: "running", note: "", slots };
-  };
-  expect(formatProgressChanges([toView("59s")], [toView("1m1s")])).toEqual([]);
 });

@@ -1,6 +1,7 @@
+import type { ReplicaStatus } from "../../model/api/rollout-responses.ts";
 import { escapeLine } from "../text/escape.ts";
 import { truncate } from "../text/table.ts";
-import type { Convergence, ReplicaStatus } from "./convergence.ts";
+import type { Rollout } from "./rollout.ts";
 
 const maxVisibleSlots = 20;
 
@@ -9,12 +10,12 @@ const maxVisibleSlots = 20;
  * exceeds the terminal height.
  */
 export function renderProgress(
-  views: readonly Convergence[],
+  views: readonly Rollout[],
   { width, height }: { readonly width: number; readonly height: number },
 ): readonly string[] {
   const lines = views.flatMap((view) => {
-    const hiddenSlotCount = view.slots.length - maxVisibleSlots;
-    const slots = view.slots.slice(0, maxVisibleSlots).map((slot) => truncate(`  ${formatSlotLine(slot)}`, width));
+    const hiddenSlotCount = view.Replicas.length - maxVisibleSlots;
+    const slots = view.Replicas.slice(0, maxVisibleSlots).map((slot) => truncate(`  ${formatSlotLine(slot)}`, width));
     return [
       truncate(formatServiceLine(view), width),
       ...slots,
@@ -30,64 +31,49 @@ export function renderProgress(
 
 /** Formats the changes between two polls, for non-interactive output that cannot be redrawn. */
 export function formatProgressChanges(
-  before: readonly Convergence[],
-  after: readonly Convergence[],
-  format: (view: Convergence) => string | undefined = formatServiceLine,
+  before: readonly Rollout[],
+  after: readonly Rollout[],
+  format: (view: Rollout) => string | undefined = formatServiceLine,
 ): readonly string[] {
   const byName = new Map(before.map((view) => [view.name, view]));
   return after.flatMap((view) => {
     const previousView = byName.get(view.name);
-    const oldErrors = new Set(previousView?.slots.map((slot) => withoutCountdown(formatSlotError(slot))));
-    const errors = view.slots
-      .map(formatSlotError)
-      .filter((line) => line !== undefined && !oldErrors.has(withoutCountdown(line)));
-    const oldProgress = new Map(previousView?.slots.map((slot) => [slot.name, slot.pullProgress]));
-    const slotsWithNewPullProgress = view.slots.filter(
-      ({ name, pullProgress }) => pullProgress && pullProgress !== oldProgress.get(name),
+    const oldReplicas = new Map(previousView?.Replicas.map((replica) => [replica.Name, replica]));
+    const errors = view.Replicas.filter((replica) => isNewError(replica, oldReplicas.get(replica.Name)));
+    const pulls = view.Replicas.filter(
+      ({ Name, PullProgress }) => PullProgress !== undefined && PullProgress !== oldReplicas.get(Name)?.PullProgress,
     );
     const serviceLine = format(view);
     return [
       ...(serviceLine === undefined || (previousView && format(previousView)) === serviceLine ? [] : [serviceLine]),
-      ...errors.filter((line) => line !== undefined),
-      ...slotsWithNewPullProgress
-        .slice(0, maxVisibleSlots)
-        .map((slot) => escapeLine(`${slot.name}: ${slot.pullProgress}`)),
+      ...errors.map((replica) => escapeLine(`${replica.Name}: ${replica.Error}`)),
+      ...pulls.slice(0, maxVisibleSlots).map(({ Name, PullProgress }) => escapeLine(`${Name}: ${PullProgress}`)),
     ];
   });
 }
 
 /** Explains why a service has not converged, for the timeout error. */
-export function describeUnconvergedService(view: Convergence): string {
-  const pendingSlots = view.slots.filter((slot) => !slot.isRunning).map((slot) => `  ${formatSlotLine(slot)}`);
+export function describeUnconvergedService(view: Rollout): string {
+  const pendingSlots = view.Replicas.filter((slot) => !slot.IsDone).map((slot) => `  ${formatSlotLine(slot)}`);
   return [escapeLine(`${view.name}: ${formatCounts(view, " of ")}`), ...pendingSlots].join("\n");
 }
 
-export function formatServiceLine(view: Convergence): string {
-  const note = view.note === "" ? "" : ` (${view.note})`;
+export function formatServiceLine(view: Rollout): string {
+  const note = view.Note === undefined ? "" : ` (${view.Note.Text})`;
   return escapeLine(`${view.name}: ${formatCounts(view, "/")}${note}`);
 }
 
-function formatCounts({ running, desired, targetState }: Convergence, separator: string): string {
-  if (targetState === "stopped" && running > 0) return `stopping, ${running} ${running === 1 ? "task" : "tasks"} left`;
-  if (targetState === "stopped" || targetState === "scheduled") return targetState;
-  return `${running}${separator}${desired} ${targetState}`;
+function formatCounts({ Done, Desired, Goal }: Rollout, separator: string): string {
+  if (Goal === "stopped" && Done > 0) return `stopping, ${Done} ${Done === 1 ? "task" : "tasks"} left`;
+  return Goal === "stopped" || Goal === "scheduled" ? Goal : `${Done}${separator}${Desired} ${Goal}`;
 }
 
-function formatSlotLine(slot: ReplicaStatus): string {
-  const error = slot.error === "" || slot.isRunning ? "" : `: ${slot.error}`;
-  const progress = slot.pullProgress === undefined ? "" : ` (${slot.pullProgress})`;
-  return escapeLine(`${slot.name} ${slot.state}${progress}${error}`);
+function formatSlotLine(replica: ReplicaStatus): string {
+  const error = replica.Error === undefined || replica.IsDone ? "" : `: ${replica.Error}`;
+  const progress = replica.PullProgress === undefined ? "" : ` (${replica.PullProgress})`;
+  return escapeLine(`${replica.Name} ${replica.State}${progress}${error}`);
 }
 
-/**
- * Strips a countdown, or the duration of an outage, from a status line. Otherwise, "restarting in 10s, attempt 2: …" and "restarting in 9s, attempt
- * 2: …" would be printed as separate changes. The text must be parsed because the API has no separate field for the
- * countdown.
- */
-function withoutCountdown(line: string | undefined): string | undefined {
-  return line?.replace(/ (?:\d+[dhms])+(?=[,;])/, "");
-}
-
-function formatSlotError(slot: ReplicaStatus): string | undefined {
-  return slot.error === "" ? undefined : escapeLine(`${slot.name}: ${slot.error}`);
+function isNewError(replica: ReplicaStatus, before: ReplicaStatus | undefined): boolean {
+  return replica.Error !== undefined && (replica.ErrorID ?? replica.Error) !== (before?.ErrorID ?? before?.Error);
 }

@@ -1,4 +1,5 @@
-import type { Service, Task } from "../../model/api/responses.ts";
+import type { Service } from "../../model/api/responses.ts";
+import type { ServiceWithRollout } from "../../model/api/rollout-responses.ts";
 import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { getDependencyKeys } from "../compose/convert/recorded-labels.ts";
@@ -7,7 +8,7 @@ import { getDependencies, getStartOrder } from "../compose/schema/depends-on.ts"
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { postServiceAction } from "../service/action.ts";
-import { computeConvergence, isStopped, type WaitTarget } from "../service/convergence.ts";
+import { isStopped, type WaitTarget } from "../service/rollout.ts";
 import { printStopWarnings } from "../service/stop-warnings.ts";
 import { type ServiceWaitOptions, waitForServices } from "../service/wait.ts";
 import { compareStrings } from "../text/strings.ts";
@@ -139,8 +140,8 @@ function isJob({ JobStatus }: Service): boolean {
 
 async function isFinishedJob(api: Api, service: Service): Promise<boolean> {
   if (!isJob(service) || service.Spec.Labels["skein.schedule"] !== undefined) return false;
-  const tasks = await api.get<readonly Task[]>("/tasks", { filters: encodeFilters([], { service: [service.ID] }) });
-  const { status } = computeConvergence({ target: { id: service.ID }, service, tasks, nodes: [] });
-  const hasLiveTask = tasks.some(({ Status }) => Status.State === "running");
-  return status.kind !== "working" && !hasLiveTask;
+  const query = { filters: encodeFilters([], { id: [service.ID] }), rollout: "true" };
+  const [job] = await api.get<readonly ServiceWithRollout[]>("/services", query);
+  const { State, Replicas = [] } = job?.RolloutStatus ?? {};
+  return (State === "converged" || State === "failed") && !Replicas.some((replica) => replica.State === "running");
 }

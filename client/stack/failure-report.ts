@@ -26,7 +26,8 @@ export async function printFailureCause(
   terminal.warn(`${subject} ${State === "failed" ? "failed" : "was cancelled"}: ${escapeLine(error ?? "")}\n`);
   if (Failure?.Cause === "timeout")
     for (const view of views)
-      if (view.status.kind === "working") terminal.warn(`${describeUnconvergedService(view)}\n`);
+      if (view.Outcome === "starting" || view.Outcome === "crash-loop")
+        terminal.warn(`${describeUnconvergedService(view)}\n`);
   if (Failure !== undefined) terminal.warn(getHint(Failure));
 }
 

@@ -49,7 +49,11 @@ export async function fetchStackNetworks(api: Api, stack: string): Promise<Reado
   return new Map((await api.get<readonly Network[]>("/networks", { filters })).map((item) => [item.Name, item]));
 }
 
-export async function rejectNetworkChanges(api: Api, stack: string, requested: readonly NetworkRequest[]): Promise<void> {
+export async function rejectNetworkChanges(
+  api: Api,
+  stack: string,
+  requested: readonly NetworkRequest[],
+): Promise<void> {
   const existing = await fetchStackNetworks(api, stack);
   const errors = requested.flatMap((network) => {
     const found = existing.get(network.Name);

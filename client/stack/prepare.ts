@@ -79,7 +79,8 @@ async function rejectStaleDigest(api: Api, { key, before, spec, auth }: FileServ
 
 /** A second stack would start with empty volumes. */
 async function rejectOtherSpelling(api: Api, { stack, writtenName, preview }: StackRequest): Promise<void> {
-  if (writtenName === undefined || preview !== undefined || (await listStackServices(api, writtenName)).length === 0) return;
+  if (writtenName === undefined || preview !== undefined || (await listStackServices(api, writtenName)).length === 0)
+    return;
   throw new CliError(
     `the file's name means stack ${stack}, as in Docker Compose, but stack ${writtenName} exists: pass the stack name, as in "skein stack deploy ${writtenName}"`,
   );

@@ -5,7 +5,7 @@ import type { StackRevisionDetails, StackServiceStatus } from "../../model/stack
 import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
-import { isStopped } from "../service/convergence.ts";
+import { isStopped } from "../service/rollout.ts";
 import { hasRouteLabels } from "../service/urls.ts";
 import { escapeLine } from "../text/escape.ts";
 import { compareNatural } from "../text/strings.ts";

@@ -2,11 +2,11 @@ import type { StackRevisionDetails, StackServiceStatus } from "../../model/stack
 import { ApiError, ignoreNotFound, UnavailableError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
-import type { Convergence } from "../service/convergence.ts";
 import { FailureReporter } from "../service/failure-reporter.ts";
 import { formatProgressChanges, formatServiceLine, renderProgress } from "../service/progress.ts";
 import { printReleaseOutput } from "../service/release-log.ts";
-import { createPoller, getTimeoutMs } from "../service/wait.ts";
+import { createPoller, type Rollout } from "../service/rollout.ts";
+import { getTimeoutMs } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Progress, type WaitTimer, waitFor } from "../wait.ts";
 import type { RevisionOptions } from "./request.ts";
@@ -29,7 +29,7 @@ export class RevisionWatcher {
   readonly #number: number;
   readonly #options: RevisionOptions;
   readonly #printed = new Set<string>();
-  readonly #views = new Map<string, Convergence>();
+  readonly #views = new Map<string, Rollout>();
   /** For each service, its state when its tasks were last polled. */
   readonly #polledStates = new Map<string, StackServiceStatus["State"]>();
   #revision: StackRevisionDetails | undefined;
@@ -48,7 +48,7 @@ export class RevisionWatcher {
     return this.#revision;
   }
 
-  get views(): readonly Convergence[] {
+  get views(): readonly Rollout[] {
     return [...this.#views.values()];
   }
 
@@ -147,22 +147,21 @@ export class RevisionWatcher {
   }
 
   /** A terminal shows the progress in place instead. */
-  #printProgress(before: readonly Convergence[], after: readonly Convergence[]): void {
+  #printProgress(before: readonly Rollout[], after: readonly Rollout[]): void {
     const { terminal } = this.#context;
     if (terminal.isInteractive || this.#options.quiet === true) return;
-    const format = (view: Convergence): string | undefined =>
-      formatLogLine(view, this.#revision?.Services.find(({ Name }) => Name === view.name)?.Effect);
+    const format = (view: Rollout): string | undefined => formatLogLine(view, this.#revision);
     for (const line of formatProgressChanges(before, after, format)) terminal.printLine(line);
   }
 
   /** Returns whether a release command has ended since the previous poll. */
-  async #printReleaseOutput(before: readonly Convergence[]): Promise<boolean> {
+  async #printReleaseOutput(before: readonly Rollout[]): Promise<boolean> {
     if (this.#options.quiet === true) return false;
     const ended = before.filter(
-      ({ name, releaseTaskId }) =>
-        releaseTaskId !== undefined && this.#views.get(name)?.releaseTaskId !== releaseTaskId,
+      ({ name, ReleaseTaskID }) =>
+        ReleaseTaskID !== undefined && this.#views.get(name)?.ReleaseTaskID !== ReleaseTaskID,
     );
-    for (const { name, releaseTaskId = "" } of ended) await printReleaseOutput(this.#context, name, releaseTaskId);
+    for (const { name, ReleaseTaskID = "" } of ended) await printReleaseOutput(this.#context, name, ReleaseTaskID);
     return ended.length > 0;
   }
 
@@ -185,14 +184,18 @@ export class RevisionWatcher {
 }
 
 /** A log needs one line for each event. The step has already announced an update that has replaced no task yet. */
-function formatLogLine(view: Convergence, effect: StackServiceStatus["Effect"] | undefined): string | undefined {
-  const { name, note, running, status } = view;
-  if (view.isHeld === true)
-    return note === "" || note === "preparing the release command" ? undefined : escapeLine(`${name}: ${note}`);
-  if ((running === 0 && effect === "restart") || status.kind === "failed") return undefined;
+function formatLogLine(
+  { Note: note, ...view }: Rollout,
+  revision: StackRevisionDetails | undefined,
+): string | undefined {
+  if (view.Phase !== undefined)
+    return note === undefined || note.Kind === "preparation" ? undefined : escapeLine(`${view.name}: ${note.Text}`);
+  const isRestart = revision?.Services.find(({ Name }) => Name === view.name)?.Effect === "restart";
+  if ((view.Done === 0 && isRestart) || view.Outcome === "failed") return undefined;
   // An update that completes must not repeat its last count with another word.
-  const targetState = view.targetState === "running" && effect === "restart" ? "updated" : view.targetState;
-  return formatServiceLine({ ...view, targetState, note: note.startsWith("rollback to stack revision") ? "" : note });
+  const Goal = view.Goal === "running" && isRestart ? "updated" : view.Goal;
+  const isAnnounced = note?.Kind === "rollback" && revision?.RollbackTo !== undefined;
+  return formatServiceLine({ ...view, Goal, ...(note && !isAnnounced && { Note: note }) });
 }
 
 function describeStep(

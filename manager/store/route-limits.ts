@@ -51,7 +51,9 @@ export function requireRoutesWithinLimits(view: IndexedView, spec: ServiceSpec, 
   const isSameOwner = (service: Service): boolean => getQuotaOwner(service.spec) === owner;
   // A service that gains no URL never makes the stack's count grow.
   if (countUrls(spec) > (own !== undefined && isSameOwner(own) ? countUrls(own.spec) : 0)) {
-    const others = view.find("service", "trait", "routed").filter((other) => other.id !== own?.id && isSameOwner(other));
+    const others = view
+      .find("service", "trait", "routed")
+      .filter((other) => other.id !== own?.id && isSameOwner(other));
     const count = countUrls(spec) + sum(others.map((other) => countUrls(other.spec)));
     if (count > maxUrls)
       throw invalid(

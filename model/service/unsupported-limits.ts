@@ -93,13 +93,20 @@ export function getLimitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<
 }
 
 /** Describes a memory or process limit that `after` adds, and that none of the nodes would enforce. */
-export function findUnenforcedLimit(before: TaskSpec | undefined, after: TaskSpec, nodes: () => readonly Node[]): string | undefined {
+export function findUnenforcedLimit(
+  before: TaskSpec | undefined,
+  after: TaskSpec,
+  nodes: () => readonly Node[],
+): string | undefined {
   const name = (["memory", "pids"] as const).find((each) => {
     if (!limits[each].isRequested(after.Resources) || limits[each].isRequested(before?.Resources)) return false;
     const all = nodes();
     return all.length > 0 && all.every((node) => cannotEnforceLimit(node, each));
   });
-  return name && `no node can enforce Resources.${limits[name].field}, because ${limits[name].cause}: remove the limit, or ${limits[name].fix}`;
+  return (
+    name &&
+    `no node can enforce Resources.${limits[name].field}, because ${limits[name].cause}: remove the limit, or ${limits[name].fix}`
+  );
 }
 
 /** Returns the memory limit that the node enforces for the task, or 0 if there is none. */

@@ -1,12 +1,12 @@
 import { resolve } from "node:path";
 import { pinImage } from "../../../client/api/image.ts";
-import { decodeText } from "../../../client/text/encoding.ts";
 import { CliError } from "../../../client/error.ts";
 import type { RequestedConfig } from "../../../client/service/spec/attachment.ts";
 import { expandBareVariable, parseEnvFile } from "../../../client/service/spec/environment.ts";
 import { resolveFileReferences } from "../../../client/service/spec/file-references.ts";
 import { fetchServiceUrls } from "../../../client/service/urls.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
+import { decodeText } from "../../../client/text/encoding.ts";
 import { indentContinuationLines } from "../../../client/text/escape.ts";
 import { isImageReference, withTag } from "../../../client/text/image.ts";
 import type { ServiceCreateResponse } from "../../../model/api/responses.ts";

@@ -1,7 +1,7 @@
 import { getIfAllowed } from "../../../client/api/api.ts";
 import type { ServiceSpec } from "../../../client/api/service-spec.ts";
 import { CliError } from "../../../client/error.ts";
-import type { WaitTarget } from "../../../client/service/convergence.ts";
+import type { WaitTarget } from "../../../client/service/rollout.ts";
 import { sendSpec, wouldOnlyResumeUpdate } from "../../../client/service/spec/send.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
 import type { Service } from "../../../model/api/responses.ts";

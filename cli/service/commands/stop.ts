@@ -1,5 +1,5 @@
 import { postServiceAction } from "../../../client/service/action.ts";
-import type { WaitTarget } from "../../../client/service/convergence.ts";
+import type { WaitTarget } from "../../../client/service/rollout.ts";
 import { printStopWarnings } from "../../../client/service/stop-warnings.ts";
 import { type ServiceWaitOptions, waitForServices } from "../../../client/service/wait.ts";
 import type { Service } from "../../../model/api/responses.ts";

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { pinImage } from "../../../client/api/image.ts";
 import { CliError } from "../../../client/error.ts";
-import { getPreviousUpdateStartTime } from "../../../client/service/convergence.ts";
+import { getPreviousUpdateStartTime } from "../../../client/service/rollout.ts";
 import type { RequestedConfig } from "../../../client/service/spec/attachment.ts";
 import { expandBareVariable } from "../../../client/service/spec/environment.ts";
 import { resolveFileReferences } from "../../../client/service/spec/file-references.ts";

@@ -20,7 +20,11 @@ test.each([
   ["an alias of the value", "x-a: &a !reset []\nservices: { db: { ports: *a } }", undefined],
   ["an alias of an override", 'x-a: &a !override ["2:2"]\nservices: { db: { ports: *a } }', [2]],
   ["a merged override", 'x-a: &a { ports: !override ["2:2"] }\nservices: { db: { <<: *a } }', [2]],
-  ["a reset before a merge key", 'x-a: &a { ports: ["2:2"] }\nservices: { db: { ports: !reset [], <<: *a } }', undefined],
+  [
+    "a reset before a merge key",
+    'x-a: &a { ports: ["2:2"] }\nservices: { db: { ports: !reset [], <<: *a } }',
+    undefined,
+  ],
   ["a key that shadows the tag", 'x-a: &a { ports: !reset [] }\nservices: { db: { <<: *a, ports: ["2:2"] } }', [1, 2]],
 ])("applies a tag through %s", (_, override, ports) => {
   for (const { compose } of [load(base, override), load(`${base}---\n${override}\n---\n`)])
@@ -43,7 +47,9 @@ test("accepts an empty nameserver, and several addresses of a host", () => {
 
 test("names an unparsable line of a .env file without printing it", () => {
   const context = { variables: {}, warnings: [], budget: createParseBudget() };
-  expect(() => parseDotenv([{ name: ".env", text: "A=1\n\n# note\nmy secret" }], context)).toThrow(/^.env:4: expected NAME=VALUE[^y]*$/);
+  expect(() => parseDotenv([{ name: ".env", text: "A=1\n\n# note\nmy secret" }], context)).toThrow(
+    /^.env:4: expected NAME=VALUE[^y]*$/,
+  );
 });
 
 test("rejects bytes that are not UTF-8", () => {

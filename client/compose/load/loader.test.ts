@@ -139,7 +139,9 @@ describe("files referenced by a service", () => {
   });
 
   test("rejects a quoted env_file value until the file chooses a format", () => {
-    expect(() => service("env_file: a.env")).toThrow(/a.env: docker stack deploy keeps any quotes.* of A,.*x-env-file-format/);
+    expect(() => service("env_file: a.env")).toThrow(
+      /a.env: docker stack deploy keeps any quotes.* of A,.*x-env-file-format/,
+    );
     expect(load([web("env_file: [{ path: a.env, format: raw }]")], {}, { readText }).warnings).toEqual([]);
   });
 

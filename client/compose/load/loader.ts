@@ -152,7 +152,11 @@ function selectStackName(files: readonly ParsedFile[], { variables }: ComposeInp
     .findLast(({ name }) => name !== undefined);
   if (named?.name === undefined) return { name: variable };
   // Docker Compose's rules for project names, so that a project finds its volumes again.
-  const name = named.name.toLowerCase().replace(/[^a-z0-9_-]/g, "").replace(/^[_-]+/, "") || named.name;
+  const name =
+    named.name
+      .toLowerCase()
+      .replace(/[^a-z0-9_-]/g, "")
+      .replace(/^[_-]+/, "") || named.name;
   if (variable !== undefined && variable !== name)
     warn(
       { path: ["name"], source: named.source },

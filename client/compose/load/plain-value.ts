@@ -68,7 +68,8 @@ export function toPlainValue(top: unknown, { budget, tags, reject }: ConversionC
     checkCount(node, node.items.length);
     return node.items.map((item, index) => {
       const tag = getTag(item);
-      if (tag !== undefined) reject(item, `${tag} can only be used on the value of a key, not on a list item`, toPath(at));
+      if (tag !== undefined)
+        reject(item, `${tag} can only be used on the value of a key, not on a list item`, toPath(at));
       return read(item, childPath(at, index));
     });
   };

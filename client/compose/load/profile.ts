@@ -35,7 +35,7 @@ export function discardInactiveFindings(diagnostics: Diagnostics, { services, di
 }
 
 /** Returns the names, and the names of all services that those services extend. */
-function withBases(names: readonly string[], { bases }: Diagnostics): ReadonlySet<string> {
+export function withBases(names: readonly string[], { bases }: Diagnostics): ReadonlySet<string> {
   const all = new Set(names);
   // The loop also visits the names that it adds.
   for (const name of all) for (const base of bases.get(name) ?? []) all.add(base);

@@ -38,20 +38,20 @@ export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): 
   };
   const reject = (node: unknown, reason: string): never => rejectAt((isNode(node) ? node.range?.[0] : 0) ?? 0, reason);
   return parseYamlDocuments(text, lines, rejectAt).map((document) => {
-  const tags: ReplaceTags = new WeakMap();
-  const value = toPlainValue(document.contents, {
-    budget: context.budget,
-    tags,
-    reject: (node, reason, at) => reject(node, `${at === undefined ? "not valid YAML" : formatPath(at)}: ${reason}`),
-  });
-  const replaced = findReplacedPaths(value, tags);
-  const locate = (at: Path) => {
-    const { offset, depth } = findNearestKey(document, at);
-    const { line, col } = lines.linePos(offset);
-    return { line, column: col, depth };
-  };
-  const hasAnchor = (at: Path): boolean => containsAnchor(document.getIn(at, true));
-  return { value, source: { ...context, file, path, replaced, locate, hasAnchor } };
+    const tags: ReplaceTags = new WeakMap();
+    const value = toPlainValue(document.contents, {
+      budget: context.budget,
+      tags,
+      reject: (node, reason, at) => reject(node, `${at === undefined ? "not valid YAML" : formatPath(at)}: ${reason}`),
+    });
+    const replaced = findReplacedPaths(value, tags);
+    const locate = (at: Path) => {
+      const { offset, depth } = findNearestKey(document, at);
+      const { line, col } = lines.linePos(offset);
+      return { line, column: col, depth };
+    };
+    const hasAnchor = (at: Path): boolean => containsAnchor(document.getIn(at, true));
+    return { value, source: { ...context, file, path, replaced, locate, hasAnchor } };
   });
 }
 

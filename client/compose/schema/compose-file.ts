@@ -5,13 +5,7 @@ import { dependsOn } from "./depends-on.ts";
 import { envFileFormat, envFileFormatKey, environment, environmentFiles, labelFiles } from "./environment.ts";
 import { devices, gpuReservations, gpus, ipc, pid } from "./host-access.ts";
 import { findIpFamily } from "./ip.ts";
-import {
-  createIgnoredKeyParser,
-  explainServiceKey,
-  explainTopLevelKey,
-  ignoredKeys,
-  noteIgnoredKey,
-} from "./keys.ts";
+import { createIgnoredKeyParser, explainServiceKey, explainTopLevelKey, ignoredKeys, noteIgnoredKey } from "./keys.ts";
 import { network, networkMode, serviceNetworks } from "./network.ts";
 import {
   between,

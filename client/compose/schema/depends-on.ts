@@ -1,4 +1,4 @@
-import { addError, type SourceLocation, noteHarmless } from "../source-location.ts";
+import { addError, noteHarmless, type SourceLocation } from "../source-location.ts";
 import type { Service } from "./compose-file.ts";
 import { bool, listOf, mapOf, oneOfStrings, type Parser, type ParserOutput, record, text } from "./parsers.ts";
 

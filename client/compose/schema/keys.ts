@@ -7,7 +7,18 @@ import type { Parser } from "./parsers.ts";
  */
 
 /** Keys that an application does not depend on. For example, services reach each other's ports without `expose`. */
-const harmlessKeys: readonly string[] = ["annotations", "attach", "cgroup_parent", "cgroupns_mode", "develop", "domainname", "expose", "external_links", "mac_address", "pull_refresh_after"];
+const harmlessKeys: readonly string[] = [
+  "annotations",
+  "attach",
+  "cgroup_parent",
+  "cgroupns_mode",
+  "develop",
+  "domainname",
+  "expose",
+  "external_links",
+  "mac_address",
+  "pull_refresh_after",
+];
 
 /** Keys that cause an error, because ignoring them would drop behaviour that the user relies on. */
 const unsupportedKeyHints: Readonly<Record<string, string>> = {
@@ -44,10 +55,7 @@ const keysAcceptingOnlyDefaults: Readonly<Record<string, readonly [usual: unknow
 };
 
 /** Service keys that are accepted but have no effect. */
-export const ignoredKeys: readonly string[] = [
-  ...harmlessKeys,
-  ...Object.keys(keysAcceptingOnlyDefaults),
-];
+export const ignoredKeys: readonly string[] = [...harmlessKeys, ...Object.keys(keysAcceptingOnlyDefaults)];
 
 export function noteIgnoredKey(key: string, location: SourceLocation): void {
   if (harmlessKeys.includes(key)) noteHarmless(location, key);

@@ -130,8 +130,7 @@ const driverOptions: Parser<Readonly<Record<string, string>>> = (value, location
       );
   }
   const [bridgeOption] = input.filter(isBridgeOption);
-  if (bridgeOption !== undefined)
-    noteHarmless(location, "options of the bridge driver");
+  if (bridgeOption !== undefined) noteHarmless(location, "options of the bridge driver");
   return Object.fromEntries(input.filter((option) => !isBridgeOption(option)));
 };
 
@@ -158,8 +157,9 @@ const stackNetwork = record({
   labels: pairs,
 });
 
-const externalRestriction = "an external network keeps its existing settings: set this when you create the network, and remove this key";
-const externalNetwork: Parser<Network> = record({
+const externalRestriction =
+  "an external network keeps its existing settings: set this when you create the network, and remove this key";
+const externalNetwork = record({
   name: objectName,
   external,
   driver: ignored,

@@ -1,7 +1,15 @@
 import { parseDuration } from "../../text/duration.ts";
 import { parseBytes } from "../../text/size.ts";
 import { cut, findClosestWord, splitShellWords } from "../../text/strings.ts";
-import { addError, attempt, childLocation, fail, recordLocation, type SourceLocation, noteHarmless } from "../source-location.ts";
+import {
+  addError,
+  attempt,
+  childLocation,
+  fail,
+  noteHarmless,
+  recordLocation,
+  type SourceLocation,
+} from "../source-location.ts";
 import { describeValue } from "../tree.ts";
 
 /** Converts a YAML value to a typed value, or fails with the value's source location. */

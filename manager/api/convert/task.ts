@@ -65,7 +65,7 @@ export function getReportedDesiredState(
   return nodeLossPolicy.kind === "replace" && away + nodeLossPolicy.afterMs <= now ? "shutdown" : desiredState;
 }
 
-function convertStatus(task: Task, { now, keepsTraffic }: TaskContext): answer.TaskStatus {
+export function convertStatus(task: Task, { now, keepsTraffic }: Omit<TaskContext, "networkOf">): answer.TaskStatus {
   const { status } = task;
   // Report no PID or ports for an exited task, although the stored task still has the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;

@@ -97,7 +97,11 @@ function isSameReference(left: string, right: string): boolean {
  * Throws if the client resolved a new image's tag in a registry, although the service's stack has a pushed image with
  * the same tag. Either image may be the outdated one. A digest in the compose file settles the question.
  */
-export function rejectAmbiguousImage(view: View, { Labels, TaskTemplate }: ServiceSpec, before: ServiceSpec | undefined): void {
+export function rejectAmbiguousImage(
+  view: View,
+  { Labels, TaskTemplate }: ServiceSpec,
+  before: ServiceSpec | undefined,
+): void {
   const { Image: reference } = TaskTemplate.ContainerSpec;
   if (reference === before?.TaskTemplate.ContainerSpec.Image || Labels["com.docker.stack.image"] === reference) return;
   const [stack, digest] = [getStackName(Labels), getReferenceDigest(reference)];

@@ -2,6 +2,7 @@ import type { Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
+import { parseRolloutScopes } from "../../../model/parse/rollout-scope.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
@@ -17,6 +18,7 @@ import { adjustSpec } from "../convert/adjust-spec.ts";
 import { convertWarnings } from "../convert/meta.ts";
 import { convertRuns } from "../convert/runs.ts";
 import { convertService, omitStoppingTasksOnDownNodes, type ServiceOptions } from "../convert/service.ts";
+import { convertStatus } from "../convert/task.ts";
 import { type Filters, hasLabels, matchesAny, readFilters } from "../filters.ts";
 import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
@@ -40,7 +42,14 @@ async function listServices(manager: ReadBackend, { query, minor }: Call): Promi
   const withStatus = minor >= 41 && parseStrictBoolean(query, "status");
   const view = manager.view();
   const services = listVisibleServices(view).filter((service) => matches(service, filters));
-  const rollouts = parseStrictBoolean(query, "rollout") ? describeRollouts(view, services, manager.now()) : undefined;
+  const now = manager.now();
+  const rollouts = parseStrictBoolean(query, "rollout")
+    ? describeRollouts(services, parseRolloutScopes(query.get("scope")), {
+        view,
+        now,
+        describeTask: (task) => convertStatus(task, { now }),
+      })
+    : undefined;
   return jsonList(services, (service) => ({
     ...inspectService(
       service,

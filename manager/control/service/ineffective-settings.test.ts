@@ -11,7 +11,11 @@ const view = {
 } as unknown as View;
 
 const withTask = (container: object, task: object = {}) =>
-  parseServiceSpec({ Name: "db", Labels: stack, TaskTemplate: { ContainerSpec: { Image: "db", ...container }, ...task } });
+  parseServiceSpec({
+    Name: "db",
+    Labels: stack,
+    TaskTemplate: { ContainerSpec: { Image: "db", ...container }, ...task },
+  });
 const mounting = (Source: string, VolumeOptions?: object) =>
   withTask({ Mounts: [{ Type: "volume", Source, Target: "/data", VolumeOptions }] });
 

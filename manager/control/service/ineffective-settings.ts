@@ -24,7 +24,8 @@ function findMissingVolume(view: View, before: ServiceSpec | undefined, after: S
     ({ Source = "" }) => !mounted.has(Source) && [...view.volumesNamed(Source)].length === 0,
   );
   // A node with too many volumes reports only some of them.
-  if (missing === undefined || [...view.nodes()].some(({ id }) => view.volumeReport(id)?.isPartial === true)) return undefined;
+  if (missing === undefined || [...view.nodes()].some(({ id }) => view.volumeReport(id)?.isPartial === true))
+    return undefined;
   return `no node has the external volume ${missing.Source}: check the name with "skein volume ls", create the volume, or remove "external"`;
 }
 

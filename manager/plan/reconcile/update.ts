@@ -121,7 +121,7 @@ function advanceUpdate(
   const { service, slots, now } = input;
   const currentStatus = service.updateStatus?.completedAt === undefined ? service.updateStatus : undefined;
   const [waiting] = dirty.length === 0 ? unreachable : [];
-  const message = waiting === undefined ? "update in progress" : describeClosedPorts(waiting.closed);
+  const message = waiting === undefined ? updateInProgress : describeClosedPorts(waiting.closed);
   const status = currentStatus ?? { state: "updating", startedAt: now, message };
   const config = getUpdateConfig(input, status);
   const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status));
@@ -481,4 +481,5 @@ function getRollbackReason({ message }: UpdateStatus): string {
   return message.startsWith(rolledBack) ? `: ${message}` : "";
 }
 
+export const updateInProgress = "update in progress";
 export const rolledBack = "update rolled back";

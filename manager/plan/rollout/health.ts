@@ -206,7 +206,7 @@ function evaluateSlots(service: ConfiguredService, tasksBySlot: readonly (readon
 }
 
 /** `tasks` are sorted oldest first. Returns undefined if the slot is no longer in use. */
-function evaluateSlot(service: ConfiguredService, tasks: readonly Task[]): Health | undefined {
+export function evaluateSlot(service: ConfiguredService, tasks: readonly Task[]): Health | undefined {
   const { spec } = service;
   if (isJob(spec) && tasks.some(({ status }) => status.state === "complete")) return { kind: "running", stableAt: 0 };
   const live = tasks.findLast(isLive);

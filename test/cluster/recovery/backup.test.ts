@@ -206,10 +206,7 @@ withAge("writes a backup that every recipient can decrypt with the standard `age
     format: 1,
     clusterId: first.node.state().clusterId,
   });
-  writeFileSync(
-    path("windows.key"),
-    `\ufeff${readFileSync(path("b.key"), "utf8").replaceAll("\n", "\r\n")}`,
-  );
+  writeFileSync(path("windows.key"), `\ufeff${readFileSync(path("b.key"), "utf8").replaceAll("\n", "\r\n")}`);
   expect(await restore(await cluster.start("r1"), "swarm.age", "windows.key")).toMatchObject({ exitCode: 0 });
 });
 

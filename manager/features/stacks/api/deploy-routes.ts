@@ -1,12 +1,11 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { invalid, SkeinError } from "../../../../base/error.ts";
 import { runInSlices } from "../../../../base/io/slices.ts";
-import { flatMapPausably, mapPausably, type Pausable, stopOnAbort } from "../../../../base/pausable.ts";
+import { mapPausably, type Pausable, stopOnAbort } from "../../../../base/pausable.ts";
 import { splitPreviewStack } from "../../../../base/preview.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { readDocument } from "../../../../model/parse/schema.ts";
-import { tolerateInvalidSpec } from "../../../../model/service/invalid-spec.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type {
   StackDeployResponse,
@@ -92,8 +91,9 @@ function* toDeployCommand(
   const services = yield* mapPausably(content.Services, (service) => toRequestedService(manager, stack, service));
   const builtNames = new Set(content.Services.flatMap(({ Spec, Built }) => (Built === true ? [Spec.Name] : [])));
   // This check depends on the images that the caller may see.
-  yield* mapPausably(services.filter(({ spec }) => !builtNames.has(spec.Name)), ({ spec }) =>
-    rejectAmbiguousImage(manager.view(), spec, findStackService(manager.view(), stack, spec.Name)?.spec),
+  yield* mapPausably(
+    services.filter(({ spec }) => !builtNames.has(spec.Name)),
+    ({ spec }) => rejectAmbiguousImage(manager.view(), spec, findStackService(manager.view(), stack, spec.Name)?.spec),
   );
   const { names: dnsNames } = getReservedNames(StackNames, listStackServices(manager.view(), stack));
   return {

@@ -16,12 +16,12 @@ import type { StackDeployResponse, StackObjectChange } from "../../../../model/s
 import { type DeployOrder, orderDeploy } from "../../../../model/stack/order.ts";
 import { requireUnusedForAuth } from "../../../../model/stack/pruned-auth.ts";
 import { NetworkAllocations } from "../../../control/network/allocations.ts";
+import { rejectIneffectiveSettings } from "../../../control/service/ineffective-settings.ts";
 import { shareImage } from "../../../control/service/share-image.ts";
 import { isSameStackObject } from "../../../control/service/stack.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
 import { rejectRenamedWriters } from "../../../volume/writers.ts";
 import { findStackService, listServices } from "../history.ts";
-import { rejectIneffectiveSettings } from "../../../control/service/ineffective-settings.ts";
 import { runsOnDeploy } from "../jobs.ts";
 import { mapNetworks, toRecordedSpec } from "../recorded-spec.ts";
 import { summarize } from "../warnings/summarize.ts";

@@ -165,7 +165,10 @@ test("rejects a stack with more than 100,000 URLs", { timeout: 60_000 }, async (
     `skein.http.${name}.host=${hosts} skein.http.${name}.port=80 skein.http.${name}.path=/${name}`;
   const toService = (key: string) => Array.from({ length: 32 }, (_, index) => toRoute(`${key}r${index}`)).join(" ");
   const deploy = (length: number) =>
-    cluster.admin.deploy(Object.fromEntries(Array.from({ length }, (_, index) => [`s${index}`, toService(`s${index}`)])), { DryRun: true });
+    cluster.admin.deploy(
+      Object.fromEntries(Array.from({ length }, (_, index) => [`s${index}`, toService(`s${index}`)])),
+      { DryRun: true },
+    );
   expect((await deploy(31)).Notes ?? []).toEqual([]);
   await expect(deploy(32)).rejects.toThrow("would have 102400 URLs");
 });
