@@ -47,11 +47,13 @@ describe("a volume with a fixed name", () => {
 
   test("gets no warning in either stack when the second stack declares it as external", async () => {
     await deploy("prod", withVolume({ name: "data" }));
+    for (const line of ["store m1", "holds m1 data"]) cluster.play(line);
     expect((await deploy("stage", withVolume({ external: true }))).stderr).not.toContain("also used by stack");
     expect((await deploy("prod", withVolume({ name: "data" }))).stderr).not.toContain("also used by stack");
   });
 
   test("gets a warning when the first stack has declared it as external", async () => {
+    for (const line of ["store m1", "holds m1 data"]) cluster.play(line);
     await deploy("prod", withVolume({ external: true }));
     expect((await deploy("stage", withVolume({ name: "data" }))).stderr).toContain("also used by stack prod");
   });
@@ -75,7 +77,7 @@ test.each([
 
 describe("--strict", () => {
   test.each([
-    ["the file", withWeb({ "x-skien": {} })],
+    ["the file", withWeb({ tmpfs: "/a:x" })],
     ["a shared volume", withVolume({ name: "data" })],
     ["another stack's config", withConfig("live")],
   ])("changes nothing after a warning about %s", async (_, file) => {
@@ -115,7 +117,7 @@ describe("a deploy that removes a route", () => {
     { ...withWeb(), "x-skein": settings },
   ])("fails if the file has a stray x-skein key (%#)", async (file) => {
     const before = readState();
-    const stderr = expect.stringContaining("shop_web would lose its route a.test, route b.test");
+    const stderr = expect.stringContaining("write x-skein directly under the service");
     for (const flags of [[], ["--dry-run"]])
       expect(await deploy("shop", file, ...flags)).toMatchObject({ exitCode: 1, stderr });
     expect(readState()).toBe(before);

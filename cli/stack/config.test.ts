@@ -108,20 +108,20 @@ test("handles thousands of merge keys", async () => {
   expect(stdout.match(/team: a/g)).toHaveLength(800);
 });
 
-describe("prints a single warning for", () => {
+describe("prints a single note for", () => {
   test.each([
     ["networks: { back: { driver: bridge } }", "note: these settings have no effect in a stack: driver: bridge"],
     [
       "networks: { back: { driver_opts: { com.docker.network.bridge.name: br0 } } }",
-      "ignored: this option applies to bridge networks",
+      "no effect in a stack: options of the bridge driver",
     ],
     [
       "networks: { back: { external: true, driver: macvlan } }",
-      "back.driver: ignored: an external network keeps its existing settings",
+      "no effect in a stack: driver",
     ],
     [
       "networks: { back: { enable_ipv6: false, ipam: { config: [{ subnet: 10.9.0.0/24 }, { subnet: 'fd00::/64' }] } } }",
-      "the IPv6 subnet is ignored",
+      "an IPv6 subnet without enable_ipv6",
     ],
   ])("%s", async (network, message) => {
     const { exitCode, stderr } = await config({
@@ -222,7 +222,7 @@ describe("reports the source location when it rejects a file", () => {
     ],
     [
       web('ports: ["127.0.0.1:1:1", "10.0.0.1:2:2", "10.0.0.2:3:3"]'),
-      "4:46 services.web.ports[2]: all ports of a service",
+      "4:29 services.web.ports[1]: all ports of a service",
     ],
     [web('ports: ["80:80", "80:81"]'), "4:22 services.web.ports[1]: port 80/tcp is published twice"],
     [

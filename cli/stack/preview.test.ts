@@ -89,6 +89,7 @@ test("deploying an exported stack changes nothing", async () => {
   const full = fileURLToPath(new URL("../test/compose-files/full.yml", import.meta.url));
   await run("network", "create", "--driver=overlay", "back");
   await run("secret", "create", "key", full);
+  for (const line of ["store m1", "holds m1 outside"]) cluster.play(line);
   const rare = {
     image: "a",
     network_mode: "host",

@@ -1,3 +1,4 @@
+import type { RolloutStatus } from "../../model/api/rollout-responses.ts";
 import { created, info, nodeExplanations, nodes, outage, swarm } from "./stub-fixtures.ts";
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
@@ -22,6 +23,8 @@ export interface StubState {
   tasks: ((services: readonly Row[]) => readonly Row[]) | undefined;
   /** The UpdateStatus of every service. */
   updateStatus: Json | undefined;
+  /** Overrides fields of the `RolloutStatus`, in which all replicas run by default. */
+  rollout: (() => Partial<RolloutStatus>) | undefined;
   /** The value of `updateStatus` after the next update. */
   statusAfterUpdate: Json | undefined;
   /** The line that every service's tasks write to stdout. */
@@ -55,6 +58,7 @@ export function createStubState(): StubState {
     respond: () => notFound("page"),
     tasks: undefined,
     updateStatus: undefined,
+    rollout: undefined,
     statusAfterUpdate: undefined,
     errorResponse: undefined,
     logLine: "hello, world",
@@ -190,6 +194,7 @@ function handleServices(
         requested.length === 0 || requested.includes(String(row["ID"])) || requested.includes(getName(row));
       return isNamed && labels.every((label) => hasLabel(row, label));
     });
+    if (request.query.has("rollout")) return ok(found.map((row) => ({ ...withUpdateStatus(row), RolloutStatus: describeRollout(row, state) })));
     return ok(found.map(withUpdateStatus));
   }
   if (name === "create") {
@@ -220,6 +225,14 @@ function handleServices(
   }
   if (request.method === "DELETE") services.delete(String(row["ID"]));
   return ok(request.method === "DELETE" ? null : withUpdateStatus(row));
+}
+
+/** With an `updateStatus`, responds like the previous version, which leaves the update to the client. */
+function describeRollout(service: Row, { updateStatus, rollout }: Rows["state"]): Json {
+  if (updateStatus !== undefined) return { State: "converged" };
+  const Replicas = runningTasks(service).map((_, index) => ({ Name: `${getName(service)}.${index + 1}`, State: "running", IsDone: true }));
+  const counts = { Goal: "running", Done: Replicas.length, Desired: Replicas.length };
+  return JSON.parse(JSON.stringify({ State: "converged", Outcome: "converged", ...counts, Replicas, ...rollout?.() }));
 }
 
 /** Handles `/skein/v1/services/{id}/{verb}`. */

@@ -81,8 +81,8 @@ test("keeps the DNS name, dependents and source location of a service whose key 
 test("reads env_file as Docker Compose does only if a file of the project asks for it", () => {
   const read = (...more: string[]) =>
     load([web("env_file: [a, b]"), ...more], { C: "c" }, { a: 'A="x" # y\nC', b: "B=$A" });
-  expect(read().container.Env).toEqual(['A="x" # y', "B=$A", "C=c"]);
-  expect(read().warnings[0]).toContain('add "x-env-file-format: compose"');
+  expect(read("x-env-file-format: raw").container.Env).toEqual(['A="x" # y', "B=$A", "C=c"]);
+  expect(() => read()).toThrow('add "x-env-file-format: compose"');
   expect(read("x-env-file-format: compose")).toMatchObject({ container: { Env: ["A=x", "B=x", "C=c"] }, warnings: [] });
   expect(() => read("x-env-file-format: docker")).toThrow("must be compose or raw");
 });
@@ -154,15 +154,15 @@ describe("messages", () => {
 
   test("report one cause once, with all its lines", () => {
     const { warnings } = load(
-      web("user: $U, domainname: a, mac_address: a", "  db: { image: a$U, domainname: a, userns_mode: a }"),
+      web("user: $U, entrypoint: [], tmpfs: /a:x", "  db: { image: a$U, entrypoint: [] }"),
     );
-    expect(warnings.map((text) => text.endsWith("(also on line 3)"))).toEqual([true, true, false, false]);
+    expect(warnings.map((text) => text.endsWith("(also on line 3)"))).toEqual([true, false, true]);
   });
 
   test("list many unset variables in one warning", () => {
-    expect(load(web("command: a $A $B $C $D, domainname: a")).warnings).toEqual([
+    expect(load(web("command: a $A $B $C $D, tmpfs: /a:x")).warnings).toEqual([
       expect.stringMatching(/"A" variable is not set.*applies to B, C, D/),
-      expect.stringContaining("domainname"),
+      expect.stringContaining("tmpfs"),
     ]);
   });
 

@@ -14,7 +14,7 @@ function describeAfter(lines: string, scope: Partial<RolloutScope> = {}) {
   return [...describeRollouts(services, scopes, { view, now, describeTask }).values()][0];
 }
 
-const broken = "work; update web image=web:2; work; report web.1b=failed:7; work; wait 6000";
+const broken = "work; update web image=web:2; work; report web.1b=failed:7; wait 6000; work; wait 6000";
 
 test.each([
   ["create web replicas=2; report web.1a=running", "1/2 running starting"],
@@ -25,8 +25,8 @@ test.each([
   ["create web replicas=2 restart=none; work; report web.2a=failed:1", "1/2 running failed"],
   ["create web restart=none; work; report web.1a=complete", "1/1 running converged"],
   ["nodes w1; create web global; work; wait 5000", "2/2 running converged"],
-  ["create web job=2:2; work; report web.0a=complete", "1/2 complete starting"],
-  ["create web job=1:1 restart=none; work; report web.0a=failed:1", "0/1 complete failed"],
+  ["create web job=2:2; work; report web.1a=complete", "1/2 complete starting"],
+  ["create web job=1:1 restart=none; work; report web.m1a=failed:1", "0/1 complete failed"],
   ["create web job=1:1 label=skein.schedule=@daily", "0/1 scheduled converged"],
   ["create web replicas=2; work; update web image=web:2; work", "1/2 updated starting"],
   ["create web; work; update web skein.stopped=true", "1/0 stopped starting"],
