@@ -115,10 +115,7 @@ describe("prints a single note for", () => {
       "networks: { back: { driver_opts: { com.docker.network.bridge.name: br0 } } }",
       "no effect in a stack: options of the bridge driver",
     ],
-    [
-      "networks: { back: { external: true, driver: macvlan } }",
-      "no effect in a stack: driver",
-    ],
+    ["networks: { back: { external: true, driver: macvlan } }", "no effect in a stack: driver"],
     [
       "networks: { back: { enable_ipv6: false, ipam: { config: [{ subnet: 10.9.0.0/24 }, { subnet: 'fd00::/64' }] } } }",
       "an IPv6 subnet without enable_ipv6",

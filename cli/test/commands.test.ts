@@ -75,13 +75,16 @@ describe("waiting for convergence", () => {
     ["rollback_paused", 1, "because"],
     ["rollback_completed", 1, "because"],
     ["completed", 0, ""],
-  ])("sets the exit code from the final state of an update on an older manager (%s: exit code %i)", async (State, exitCode, args) => {
-    await run(...create, "-d", "nginx");
-    stub.state.statusAfterUpdate = { State, Message: "because", StartedAt: "2026-01-01T00:00:00Z" };
-    const outcome = await run("service", "update", "--image", "nginx:2", "--no-resolve-image", "web");
-    expect(outcome).toMatchObject({ exitCode });
-    expect(outcome.stderr).toContain(args);
-  });
+  ])(
+    "sets the exit code from the final state of an update on an older manager (%s: exit code %i)",
+    async (State, exitCode, args) => {
+      await run(...create, "-d", "nginx");
+      stub.state.statusAfterUpdate = { State, Message: "because", StartedAt: "2026-01-01T00:00:00Z" };
+      const outcome = await run("service", "update", "--image", "nginx:2", "--no-resolve-image", "web");
+      expect(outcome).toMatchObject({ exitCode });
+      expect(outcome.stderr).toContain(args);
+    },
+  );
 
   test("reports a rollback even if another change replaces its status while the command waits", async () => {
     await run(...create, "-d", "nginx");
@@ -350,18 +353,3 @@ describe("CLI process", () => {
     });
   }
 });
-
-function buildTasks(services: readonly Row[], states: readonly string[], error = ""): readonly Row[] {
-  return services.flatMap((service) =>
-    states.map((State, index) => ({
-      ID: `task${index}`,
-      CreatedAt: "2026-01-01T00:00:00Z",
-      Spec: {},
-      ServiceID: service["ID"] ?? "",
-      Slot: index + 1,
-      NodeID: "node1aaaaaaaaaaaaaaaaaaaa",
-      DesiredState: State === "failed" ? "shutdown" : "running",
-      Status: { State, Timestamp: "2026-01-01T00:00:00Z", ...(State === "running" ? {} : { Err: error }) },
-    })),
-  );
-}

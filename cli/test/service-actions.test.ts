@@ -19,12 +19,13 @@ test("`service stop`, `service start` and `service restart` wait for all tasks",
     stdout: "web\nweb: 2/2 running\nService converged\n",
   });
   expect(await run("service", "restart", "-q", "web")).toMatchObject({ exitCode: 0, stdout: "web\n" });
+  stub.state.rollout = () => ({ Outcome: "starting", Goal: "stopped" });
   expect(await run("service", "stop", "--timeout", "2s", "web")).toMatchObject({
     exitCode: 1,
     stdout: "web\nweb: stopping, 2 tasks left\n",
     stderr: expect.stringContaining("\nweb: stopping, 2 tasks left\n"),
   });
-  stub.state.tasks = () => [];
+  stub.state.rollout = () => ({ Goal: "stopped", Done: 0 });
   expect(await run("service", "stop", "web")).toMatchObject({
     exitCode: 0,
     stdout: "web\nweb: stopped\nService converged\n",

@@ -194,7 +194,8 @@ function handleServices(
         requested.length === 0 || requested.includes(String(row["ID"])) || requested.includes(getName(row));
       return isNamed && labels.every((label) => hasLabel(row, label));
     });
-    if (request.query.has("rollout")) return ok(found.map((row) => ({ ...withUpdateStatus(row), RolloutStatus: describeRollout(row, state) })));
+    if (request.query.has("rollout"))
+      return ok(found.map((row) => ({ ...withUpdateStatus(row), RolloutStatus: describeRollout(row, state) })));
     return ok(found.map(withUpdateStatus));
   }
   if (name === "create") {
@@ -230,7 +231,11 @@ function handleServices(
 /** With an `updateStatus`, responds like the previous version, which leaves the update to the client. */
 function describeRollout(service: Row, { updateStatus, rollout }: Rows["state"]): Json {
   if (updateStatus !== undefined) return { State: "converged" };
-  const Replicas = runningTasks(service).map((_, index) => ({ Name: `${getName(service)}.${index + 1}`, State: "running", IsDone: true }));
+  const Replicas = runningTasks(service).map((_, index) => ({
+    Name: `${getName(service)}.${index + 1}`,
+    State: "running",
+    IsDone: true,
+  }));
   const counts = { Goal: "running", Done: Replicas.length, Desired: Replicas.length };
   return JSON.parse(JSON.stringify({ State: "converged", Outcome: "converged", ...counts, Replicas, ...rollout?.() }));
 }

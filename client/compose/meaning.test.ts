@@ -153,9 +153,7 @@ describe("messages", () => {
   });
 
   test("report one cause once, with all its lines", () => {
-    const { warnings } = load(
-      web("user: $U, entrypoint: [], tmpfs: /a:x", "  db: { image: a$U, entrypoint: [] }"),
-    );
+    const { warnings } = load(web("user: $U, entrypoint: [], tmpfs: /a:x", "  db: { image: a$U, entrypoint: [] }"));
     expect(warnings.map((text) => text.endsWith("(also on line 3)"))).toEqual([true, false, true]);
   });
 

@@ -49,7 +49,10 @@ describe("errors", () => {
       "compose.yml:4:5 services.web.mem_limit: conflicts with deploy.resources.limits.memory at compose.yml:8:11: specify only one",
     ],
     ["env_file: [{ required: false }]", "compose.yml:4:16 services.web.env_file[0]: path is required"],
-    ["cap_add: [!reset a]", "compose.yml:4:22 services.web.cap_add: !reset can only be used on the value of a key, not on a list item"],
+    [
+      "cap_add: [!reset a]",
+      "compose.yml:4:22 services.web.cap_add: !reset can only be used on the value of a key, not on a list item",
+    ],
     [
       "deploy: { resources: { reservations: { devices: [{ capabilities: [tpu] }] } } }",
       "reservations.devices[0].capabilities: only the gpu capability is supported",
