@@ -7,7 +7,6 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { listCommands } from "../commands.ts";
 import { type Outcome, skein } from "./session.ts";
 import { type Stub, startStub } from "./stub.ts";
-import type { Row } from "./stub-state.ts";
 
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
 let stub: Stub;
