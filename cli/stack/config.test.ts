@@ -219,7 +219,7 @@ describe("reports the source location when it rejects a file", () => {
     ],
     [
       web('ports: ["127.0.0.1:1:1", "10.0.0.1:2:2", "10.0.0.2:3:3"]'),
-      "4:29 services.web.ports[1]: all ports of a service",
+      "4:30 services.web.ports[1]: all ports of a service",
     ],
     [web('ports: ["80:80", "80:81"]'), "4:22 services.web.ports[1]: port 80/tcp is published twice"],
     [
