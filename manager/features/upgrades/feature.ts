@@ -8,7 +8,7 @@ export const upgrades: Feature = {
       method: "GET",
       path: "/skein/v1/upgrade/rollback",
       role: "admin",
-      handle: async (context) => (await import("./api/rollback.ts")).getRollbackPlan(context),
+      handle: (context) => import("./api/rollback.ts").then(({ getRollbackPlan }) => getRollbackPlan(context)),
     },
   ],
 };
