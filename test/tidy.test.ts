@@ -134,17 +134,6 @@ describe("the state of a volume copy", () => {
     expect(listMatches(/\.(put|replace|drop)\(\s*"volume"/)).toEqual(["manager/volume/transitions.ts"]);
     expect(listMatches(/\.(put|replace|drop)\(\s*"standby"/)).toEqual(["manager/volume/standby-transitions.ts"]);
   });
-
-  test("is read only through its derived state", () => {
-    // The last names also belong to other types, so only their use on a copy counts.
-    const fields =
-      /\b(isStale|isChosen|supersededAt|reservedBy|movedFrom|lostSource|copiedAt)\b|\.isUnconfirmed\b|(\bcopy|\bvolume|volumeId\([^()]*\)\))\??\.(behind|replacedBy|isDeleted|keptFor|expiresAt|fingerprint)\b/;
-    expect(listMatches(fields)).toEqual([
-      "manager/volume/transitions.ts",
-      "model/cluster/volume.ts",
-      "model/volume/copy-state.ts",
-    ]);
-  });
 });
 
 test("skeind lists network interfaces synchronously only while it starts or joins, because the call can block heartbeats", () => {

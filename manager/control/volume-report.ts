@@ -66,7 +66,8 @@ export function storeInventory(draft: Draft, node: Node, inventory: VolumeInvent
     const reported = { ...volume, id, nodeId: node.id, hostname: getHostname(node), storeId: inventory.storeId };
     const event = before === undefined ? ({ kind: "record" } as const) : classifyReport(draft, before, reported);
     const isRestored = before !== undefined && hasEarlierMark(draft, before, volume);
-    if (event !== undefined) applyCopyEvent(draft, before ?? { ...reported, meta: newMeta(now) }, event);
+    if (event !== undefined)
+      applyCopyEvent(draft, before ?? { ...reported, meta: newMeta(now), state: { kind: "current" } }, event);
     const after = draft.volume(id);
     if (after !== undefined && isRestored) markAsBehind(draft, after, after.mark?.at ?? 0, now);
     else if (after?.mark !== undefined) applyMark(draft, after, after.mark, now);

@@ -95,6 +95,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const chosenCopy: Volume = existingCopy ?? {
     ...created,
     content: "empty",
+    state: { kind: "current" },
     ...(storeId !== undefined && { storeId }),
   };
   const isRunning = findMountingTasks(draft, chosenCopy).some(({ status }) => status.state === "running");

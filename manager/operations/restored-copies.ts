@@ -3,7 +3,7 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type ReportedVolume, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { isLive } from "../../model/task/task.ts";
-import { getCopyState, getRetirementTime, isOutdatedCopy } from "../../model/volume/copy-state.ts";
+import { getRetirementTime, isOutdatedCopy } from "../../model/volume/copy-state.ts";
 import { getDecisionTime, getLastDecisionTime } from "../../model/volume/mark.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import { findService, isKeptForUser, listStandbyCopies, type Standby } from "../../model/volume/standby.ts";
@@ -22,7 +22,7 @@ import { applyCopyEvent } from "../volume/transitions.ts";
 
 /** Whether tasks use the copy's files as they are, so that its counters can only grow. */
 export function canFallBehind(view: View, copy: Volume): boolean {
-  const { kind } = getCopyState(copy);
+  const { kind } = copy.state;
   return (kind === "current" || kind === "chosen") && !isBeingReplaced(view, copy);
 }
 

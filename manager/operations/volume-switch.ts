@@ -80,6 +80,7 @@ function createCopy(draft: Draft, node: Node, name: string, now: Instant): Volum
     meta: newMeta(now),
     name,
     content: "empty",
+    state: { kind: "current" },
     nodeId: node.id,
     hostname: getHostname(node),
     ...(storeId !== undefined && { storeId }),

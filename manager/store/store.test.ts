@@ -125,16 +125,16 @@ test("captures a point-in-time snapshot in chunks, and restores the same state",
 test("preserves the rows of a table that only a newer version supports", () => {
   const row = config("v1");
   const { id } = row;
-  const written = [{ table: "volume", id, row }] as unknown as readonly Change[];
+  const written = [{ table: "future", id, row }] as unknown as readonly Change[];
   const state = createState();
   const changes = decodeEntry(encodeEntry(1, written)).changes;
   expect(apply(state, { index: 1, nowMs: 1, changes })).toHaveLength(1);
   const restored = restoreSnapshot();
   for (const chunk of captureSnapshot(state)) restored.push(chunk);
   const copy = restored.finish(1);
-  expect([...copy.all("volume" as "config")]).toMatchObject([{ id, meta: { version: 1 } }]);
-  apply(copy, { index: 2, nowMs: 2, changes: [{ table: "volume" as "config", id }] });
-  expect([...copy.all("volume" as "config")]).toEqual([]);
+  expect([...copy.all("future" as "config")]).toMatchObject([{ id, meta: { version: 1 } }]);
+  apply(copy, { index: 2, nowMs: 2, changes: [{ table: "future" as "config", id }] });
+  expect([...copy.all("future" as "config")]).toEqual([]);
 });
 
 /* Compares index lookups with a full scan, on a state and on two nested drafts. */

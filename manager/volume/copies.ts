@@ -167,6 +167,7 @@ export function inferCopies(
       meta: newMeta(now),
       name,
       content: "mounted",
+      state: { kind: "current" },
       nodeId: node.id,
       hostname: getHostname(node),
       ...(storeId !== undefined && { storeId }),

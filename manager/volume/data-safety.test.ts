@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { getServingService } from "../../model/release/hold.ts";
+import { attractsTasks } from "../../model/volume/copy-state.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
 import { findProblems } from "../api/overview/problem.ts";
 import { describeNewerCopies } from "../features/backups/restore-plan.ts";
@@ -89,7 +90,7 @@ test("does not offer the copy of a failed move to another replica whose node is 
   for (const line of ["holds w3 data", "move db fail", "kill w2"]) scenario.run(line);
   const { id: moveId, stoppedAt } = world.state.serviceByName("db").move;
   world.mustRun({ kind: "releaseVolume", id: "w3/data", moveId, outcome: "modified" });
-  expect(world.state.volume("w3/data")).toMatchObject({ replacedBy: "w1", copiedAt: stoppedAt });
+  expect(world.state.volume("w3/data").state).toMatchObject({ replacedBy: "w1", completeAt: stoppedAt });
 });
 
 /** Fails a move of two volumes from w1 to w2 during the switch. w1 is down, and w2 has not cleaned up yet. */
@@ -132,10 +133,10 @@ test.each([false, true])("rejects the selection of a copy until it is cleaned up
   const { world, release } = loseSourceDuringSwitch();
   const use = () => world.mustRun({ kind: "useVolume", name: "data", nodeId: "w2", allowEmpty });
   expect(use).toThrow("may be incomplete");
-  expect(world.state.volume("w1/data").isStale).toBeUndefined();
+  expect(attractsTasks(world.state.volume("w1/data"))).toBe(true);
   release("data", "modified");
   use();
-  expect(world.state.volume("w2/data")).toMatchObject({ isChosen: true });
+  expect(world.state.volume("w2/data").state).toEqual({ kind: "chosen" });
 });
 
 test("points to the target of a failed move before it suggests an empty volume", () => {
@@ -150,7 +151,7 @@ test.each([["forget data w1"], ["revive w1", "holds w1", "forget data w1"]])(
     const { scenario, world, release } = loseSourceDuringSwitch();
     for (const line of lines) scenario.run(line);
     release("data", "modified");
-    expect(world.state.volume("w2/data")).toMatchObject({ replacedBy: "w1", copiedAt: expect.any(Number) });
+    expect(world.state.volume("w2/data").state).toMatchObject({ replacedBy: "w1", completeAt: expect.any(Number) });
   },
 );
 
@@ -163,8 +164,8 @@ test.each([
   expect([...world.state.services()]).toEqual([]);
   expect(findLostSource(world.state, world.state.volume("w2/data"))).toBe("w1");
   release("data", "modified");
-  expect(world.state.volume("w2/data")).toMatchObject({ replacedBy: "w1" });
-  expect(world.state.volume("w2/data")).not.toHaveProperty("movedFrom");
+  expect(world.state.volume("w2/data").state).toMatchObject({ replacedBy: "w1" });
+  expect(world.state.volume("w2/data").state).not.toHaveProperty("from");
 });
 
 test("does not keep the copy of a removed service's failed move if the source is intact", () => {
@@ -183,7 +184,7 @@ test.each([
   for (const line of ["revive w1", ...steps, "holds w1 data wal"]) scenario.run(line);
   expect(findLostSource(world.state, world.state.volume("w2/data"))).toBe("w1");
   release("data", "modified");
-  expect(world.state.volume("w2/data")).not.toHaveProperty("lostSource");
+  expect(world.state.volume("w2/data").state).not.toHaveProperty("lostHost");
 });
 
 test("does not keep the copy of a failed move after a later move has succeeded", () => {

@@ -12,7 +12,6 @@ import type { TaskSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import {
   attractsTasks,
-  getCopyState,
   isBehindCopy,
   isChosenCopy,
   isDeletedCopy,
@@ -372,7 +371,7 @@ export class VolumeLocator {
       }
       if (outdated !== undefined)
         return { kind: "wait", reason: explainOutdatedCopies(this.#view, [outdated, ...more]) };
-      const unconfirmed = copies.filter((each) => getCopyState(each).kind === "unconfirmed");
+      const unconfirmed = copies.filter((each) => each.state.kind === "unconfirmed");
       if (unconfirmed.length > 0) return { kind: "wait", reason: explainUnconfirmedCopies(unconfirmed, copy.hostname) };
       const storeId = getVolumeStoreId(this.#view.node(copy.nodeId));
       const isCurrent = storeId === undefined || copy.storeId === undefined || copy.storeId === storeId;

@@ -33,7 +33,7 @@ test.each([
   ["older", -1, /older data.*restore a backup/],
 ])("ranks a backup that is %s than the old copy by its time", (_, offset, order) => {
   const { state } = moveThrough("w1", "kill w1").world;
-  const lastGoodAt = state.volume("m1/data").supersededAt + offset;
+  const lastGoodAt = state.volume("m1/data").state.since + offset;
   state.backupSchedule = () => ({ slots: { 1: { lastGoodAt } } });
   const lost = {
     names: ["data"],

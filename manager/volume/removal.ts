@@ -2,13 +2,7 @@ import { precondition, SkeinError } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { isLeftover, parseStagingName } from "../../model/operation/staging.ts";
-import {
-  attractsTasks,
-  getCopyState,
-  getReservation,
-  isChosenCopy,
-  mayHoldLocalData,
-} from "../../model/volume/copy-state.ts";
+import { attractsTasks, getReservation, isChosenCopy, mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { isMoveInProgress } from "../../model/volume/move.ts";
 import { getRestoredVolume } from "../../model/volume/move-protocol.ts";
 import { createUserLookup, findMountingTasks, getAvailability, isDetached } from "./copies.ts";
@@ -53,7 +47,7 @@ function findRemovalProblem(view: View, copy: Volume, force: boolean): string | 
     return "a move in progress may return to it: retry when the move has ended";
   if (force || copy.content === "empty") return undefined;
   const isUsable = (other: Volume): boolean =>
-    getAvailability(view, other) === "available" && (getCopyState(other).kind === "current" || isChosenCopy(other));
+    getAvailability(view, other) === "available" && (other.state.kind === "current" || isChosenCopy(other));
   // The leftover of a move may be a copy of any volume.
   const relatives =
     staging !== undefined && original === undefined ? view.volumes() : view.volumesNamed(original ?? name);

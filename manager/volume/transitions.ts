@@ -8,10 +8,15 @@ import { isSame } from "../../model/service/spec-equality.ts";
 import {
   attractsTasks,
   type CopyState,
-  getCopyState,
+  createOldCopy,
+  type ExistingState,
+  getExistingState,
   isDeletedCopy,
   isPermanentOldCopy,
   mayHoldLocalData,
+  type OldCopy,
+  type Replacement,
+  servesTasks,
 } from "../../model/volume/copy-state.ts";
 import { getDecisionTime, maxReplacedStores, type VolumeMark } from "../../model/volume/mark.ts";
 
@@ -46,7 +51,7 @@ type NodeEvent =
   /** The files have gone back to `dataAt`, and a newer copy exists. */
   | {
       readonly kind: "fall-behind";
-      readonly behind: NonNullable<Volume["behind"]>;
+      readonly behind: NonNullable<Replacement["behind"]>;
       readonly decidedAt: Instant;
       readonly now: Instant;
     }
@@ -61,7 +66,11 @@ type DecisionEvent =
   | { readonly kind: "abandon"; readonly decidedAt: Instant; readonly successor?: string }
   /** A move, a restore or a failover has written the data. `fresh` is a new record for the same volume. */
   | ({ readonly kind: "install"; readonly fresh: Volume } & Selection)
-  | { readonly kind: "replace"; readonly decidedAt: Instant; readonly successor: string; readonly now: Instant };
+  | { readonly kind: "replace"; readonly decidedAt: Instant; readonly successor: string; readonly now: Instant }
+  /** The node has undone a failed switch in place, which may have created the volume again. */
+  | { readonly kind: "revert"; readonly decidedAt: Instant }
+  /** The node could not undo a switch in place, so the replica's data is still in another volume. */
+  | { readonly kind: "fail-revert" };
 
 type MoveEvent =
   | { readonly kind: "reserve"; readonly by: string; readonly from: NodeId | undefined; readonly now: Instant }
@@ -72,10 +81,6 @@ type MoveEvent =
   | { readonly kind: "release" }
   /** The node has not deleted the copy, because its files have changed, or because the data on `lostHost` is lost. */
   | { readonly kind: "keep"; readonly lostHost: string | undefined; readonly stoppedAt: Instant | undefined }
-  /** The node has undone a failed switch in place, which may have created the volume again. */
-  | { readonly kind: "revert"; readonly decidedAt: Instant }
-  /** The node could not undo a switch in place, so the replica's data is still in another volume. */
-  | { readonly kind: "fail-revert" }
   /** A failed failover could not take its files back. */
   | { readonly kind: "keep-installed" };
 
@@ -115,8 +120,7 @@ const legalStates: Readonly<Record<CopyEvent["kind"], readonly CopyState["kind"]
 
 /** Applies an event to a copy, which need not be stored yet. */
 export function applyCopyEvent(store: CopyStore, copy: Volume, event: CopyEvent): void {
-  const [state, legal] = [getCopyState(copy), legalStates[event.kind]];
-  const { kind } = state.kind === "deleted" ? state.previous : state;
+  const [{ kind }, legal] = [getExistingState(copy), legalStates[event.kind]];
   assert(
     legal === "any" || legal.includes(kind),
     `the event ${event.kind} does not occur in the state ${kind} of ${copy.id}`,
@@ -127,19 +131,12 @@ export function applyCopyEvent(store: CopyStore, copy: Volume, event: CopyEvent)
   else if (event.kind !== "report" || !isSame(next, store.volume(copy.id))) store.put("volume", next);
 }
 
-const reservationFields = ["reservedBy", "movedFrom", "lostSource"] as const;
-const expiryFields = ["expiresAt", "fingerprint"] as const;
-const retirementFields = [
-  "isStale",
-  "supersededAt",
-  ...expiryFields,
-  "keptFor",
-  "copiedAt",
-  "replacedBy",
-  "behind",
-] as const;
+const current = { kind: "current" } as const;
+const chosen = { kind: "chosen" } as const;
+const unconfirmed = { kind: "unconfirmed" } as const;
 
 function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefined {
+  const state = getExistingState(copy);
   switch (event.kind) {
     case "record":
       return copy;
@@ -150,83 +147,119 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
     case "delete": {
       // Until the node has reported an installed volume, a report without the volume may be from before the installation.
       const wasReported = copy.directoryId !== undefined || copy.mark?.at === copy.decidedAt;
-      const settled = wasReported && event.isBeingReplaced !== true ? omit(copy, ["isChosen"]) : copy;
-      return { ...omit(reinstate(settled), ["mark", "isUnmounted"]), isDeleted: true };
+      const previous = wasReported && event.isBeingReplaced !== true ? current : reinstate(state);
+      return { ...omit(copy, ["mark", "isUnmounted"]), state: { kind: "deleted", previous } };
     }
     case "blank-disk":
-      return { ...omit(copy, ["isUnmounted"]), isDeleted: true };
+      return { ...omit(copy, ["isUnmounted"]), state: { kind: "deleted", previous: state } };
     case "mark":
       return withMark(copy, event.mark);
-    case "fall-behind": {
-      const { behind, decidedAt, now } = event;
-      return { ...omit(copy, ["isChosen"]), supersededAt: now, decidedAt, behind };
-    }
+    case "fall-behind":
+      return {
+        ...enter(copy, { kind: "outdated", since: event.now, behind: event.behind }),
+        decidedAt: event.decidedAt,
+      };
     case "expire-mark":
       return copy.mark ? { ...copy, mark: { ...omit(copy.mark, ["isProvisional"]), isUnverified: true } } : copy;
     case "mount":
       return { ...copy, content: "mounted" };
     case "run": {
       const decision = !attractsTasks(copy) && { decidedAt: getDecisionTime([copy], event.now), replaces: [] };
-      return { ...omit(copy, ["isChosen", "isStale", "isDeleted", "isUnconfirmed", "replacedBy"]), ...decision };
+      return { ...copy, state: current, ...decision };
     }
     case "rejoin":
       return mergeRecords(copy, event.previous);
     case "choose":
-      return { ...select(view, copy, event), ...(!event.isRunning && { isChosen: true }) };
+      return enter(select(view, copy, event), event.isRunning ? reinstate(state) : chosen);
     case "abandon":
-      return retire(copy, event);
+      return { ...enter(copy, abandon(state, event.successor)), decidedAt: event.decidedAt };
     case "install": {
-      const installed = {
-        ...omit(copy, ["isDeleted", "isUnmounted", "directoryId", "randomId"]),
-        ...event.fresh,
-        meta: copy.meta,
-      };
-      // `isChosen` keeps the slot on this copy until a task has used it. The node may still report the volume as empty.
-      return { ...select(view, installed, event), content: "data", isChosen: true };
+      const installed = { ...omit(copy, ["isUnmounted", "directoryId", "randomId"]), ...event.fresh, meta: copy.meta };
+      // A chosen copy keeps the slot until a task has used it. The node may still report the volume as empty.
+      return { ...select(view, installed, event), content: "data", state: chosen };
     }
-    case "replace":
-      return isDeletedCopy(copy) ? undefined : { ...retire(copy, event), supersededAt: copy.supersededAt ?? event.now };
-    default:
-      return withMoveEvent(copy, event);
-  }
-}
-
-function withMoveEvent(copy: Volume, event: MoveEvent): Volume {
-  switch (event.kind) {
-    case "reserve": {
-      const reservation = { reservedBy: event.by, ...(event.from !== undefined && { movedFrom: event.from }) };
-      return { ...copy, isStale: true, supersededAt: copy.supersededAt ?? event.now, ...reservation };
+    case "replace": {
+      const next = editOldCopy(state, event.now, (old) => ({ ...old, replacedBy: event.successor }));
+      return isDeletedCopy(copy) ? undefined : { ...copy, state: next, decidedAt: event.decidedAt };
     }
-    case "set-expiry":
-      return { ...copy, expiresAt: event.at, fingerprint: event.fingerprint };
-    case "fail-start":
-      return { ...copy, keptFor: event.serviceId };
-    case "lose-source":
-      return { ...copy, lostSource: event.hostname };
-    case "release":
-      return copy.expiresAt !== undefined || isPermanentOldCopy(copy) ? omit(copy, reservationFields) : reinstate(copy);
-    case "keep":
-      return keep(copy, event);
     case "revert":
       // As after an installation, a report from before this entry may still arrive. The new mark causes a current report.
       return { ...omit(copy, ["directoryId", "randomId"]), decidedAt: event.decidedAt };
     case "fail-revert":
       return copy.content === "data" && !isDeletedCopy(copy)
-        ? { ...omit(copy, ["isChosen"]), isUnconfirmed: true }
-        : { ...omit(copy, ["isChosen", "mark"]), content: "data", isDeleted: true };
-    case "keep-installed":
-      return omit(copy, ["reservedBy", ...expiryFields]);
+        ? { ...copy, state: unconfirmed }
+        : { ...omit(copy, ["mark"]), content: "data", state: { kind: "deleted", previous: current } };
+    default:
+      return enter(copy, getStateAfterMoveEvent(copy, event));
   }
 }
 
-/** Lets tasks mount the copy again, and cancels its deletion. */
-function reinstate(copy: Volume): Volume {
-  return omit(copy, [...retirementFields, ...reservationFields, "isUnconfirmed"]);
+function getStateAfterMoveEvent(copy: Volume, event: MoveEvent): ExistingState {
+  const state = getExistingState(copy);
+  if (event.kind === "reserve")
+    return {
+      kind: "reserved",
+      by: event.by,
+      ...(event.from && { from: event.from }),
+      previous: toOldCopy(state, event.now),
+    };
+  if (state.kind !== "old" && state.kind !== "reserved") {
+    if (event.kind === "release") return current;
+    const lostHost = event.kind === "keep" ? event.lostHost : undefined;
+    return state.kind === "outdated" && lostHost !== undefined ? { replacedBy: lostHost, ...state } : state;
+  }
+  const old = state.kind === "old" ? state : state.previous;
+  switch (event.kind) {
+    case "set-expiry":
+      return editOldCopy(state, old.since, () => ({
+        ...old,
+        expiry: { at: event.at, fingerprint: event.fingerprint },
+      }));
+    case "fail-start":
+      return editOldCopy(state, old.since, () => ({ ...old, keptFor: event.serviceId }));
+    case "lose-source":
+      return state.kind === "reserved" ? { ...state, lostHost: event.hostname } : state;
+    case "release":
+      return old.expiry !== undefined || isPermanentOldCopy(copy) ? old : current;
+    case "keep": {
+      const [kept, { lostHost: replacedBy, stoppedAt = old.since }] = [omit(old, ["expiry"]), event];
+      if (replacedBy === undefined) return createOldCopy(kept);
+      // With `replacedBy`, the error of the waiting task offers the copy, and a later switch keeps it under another name.
+      return createOldCopy(
+        state.kind === "old" ? { replacedBy, ...kept } : { ...kept, replacedBy, completeAt: stoppedAt },
+      );
+    }
+    case "keep-installed":
+      return createOldCopy(omit(old, ["expiry"]));
+  }
 }
 
-function retire(copy: Volume, { decidedAt, successor }: CopyEvent & { kind: "abandon" | "replace" }): Volume {
+/** A deleted copy stays deleted. */
+function enter(copy: Volume, state: ExistingState): Volume {
+  return { ...copy, state: isDeletedCopy(copy) ? { kind: "deleted", previous: state } : state };
+}
+
+/** Lets tasks mount the copy again, and cancels its deletion. */
+function reinstate(state: ExistingState): ExistingState {
+  return state.kind === "chosen" ? chosen : current;
+}
+
+function abandon(state: ExistingState, successor: string | undefined): ExistingState {
   const replacement = successor !== undefined && { replacedBy: successor };
-  return { ...omit(copy, ["isChosen"]), isStale: true, decidedAt, ...replacement };
+  if (state.kind === "outdated" || state.kind === "old" || state.kind === "reserved")
+    return editOldCopy(state, 0, (old) => ({ ...old, ...replacement }));
+  return { ...state, kind: "abandoned", ...replacement };
+}
+
+/** `now` applies only to a copy that tasks could mount until now. */
+function toOldCopy(state: ExistingState, now: Instant): OldCopy {
+  return state.kind === "reserved" ? state.previous : createOldCopy({ since: now, ...state });
+}
+
+/** A reserved copy stays reserved. Any other copy becomes an old copy. */
+function editOldCopy(state: ExistingState, now: Instant, edit: (old: OldCopy) => OldCopy): ExistingState {
+  const old = createOldCopy(edit(toOldCopy(state, now)));
+  return state.kind === "reserved" ? { ...state, previous: old } : old;
 }
 
 /**
@@ -242,41 +275,40 @@ function select(view: View, copy: Volume, { replaced, decidedAt }: Selection): V
   ];
   const replaces = [...new Set(storeIds)].flatMap((id) => (id === undefined || keptIds.includes(id) ? [] : [id]));
   return {
-    ...omit(reinstate(copy), ["replaces"]),
+    ...omit(copy, ["replaces"]),
     decidedAt,
     ...(replaces.length > 0 && { replaces: replaces.slice(0, maxReplacedStores) }),
   };
 }
 
-/** With `replacedBy`, the error of the waiting task offers the copy, and a move or failover keeps it under another name. */
-function keep(copy: Volume, { lostHost, stoppedAt }: CopyEvent & { kind: "keep" }): Volume {
-  const kept = omit(copy, [...reservationFields, ...expiryFields]);
-  if (lostHost === undefined) return kept;
-  if (copy.reservedBy === undefined) return { replacedBy: lostHost, ...kept };
-  return { ...kept, replacedBy: lostHost, copiedAt: stoppedAt ?? copy.supersededAt ?? 0 };
-}
-
 function withReport(copy: Volume, { volume, isRefilled }: CopyEvent & { kind: "report" }): Volume {
-  const reported = { ...omit(copy, ["stack", "mark", "isDeleted", "isUnmounted", "randomId"]), ...volume };
+  const reported = {
+    ...omit(copy, ["stack", "mark", "isUnmounted", "randomId"]),
+    ...volume,
+    state: getExistingState(copy),
+  };
   if (volume.isUnmounted === true) return { ...reported, content: copy.content };
-  return isRefilled === true ? { ...reported, isUnconfirmed: true } : reported;
+  return isRefilled === true && servesTasks(copy) ? { ...reported, state: unconfirmed } : reported;
 }
 
-function withMark(copy: Volume, mark: VolumeMark): Volume {
-  const { at, replacedBy, replaces } = mark;
-  if (mark.isSuperseded !== true)
-    return { ...omit(reinstate(copy), ["replaces"]), decidedAt: at, ...(replaces && { replaces }) };
-  const supersededAt = copy.supersededAt ?? at;
-  return { ...omit(copy, ["isChosen"]), supersededAt, decidedAt: at, ...(replacedBy && { replacedBy }) };
+function withMark(copy: Volume, { at, isSuperseded, replacedBy, replaces }: VolumeMark): Volume {
+  const state = getExistingState(copy);
+  if (isSuperseded !== true)
+    return { ...omit(enter(copy, reinstate(state)), ["replaces"]), decidedAt: at, ...(replaces && { replaces }) };
+  const replacement = replacedBy !== undefined && replacedBy !== "" && { replacedBy };
+  const next: ExistingState = attractsTasks(copy)
+    ? { since: at, ...state, kind: "outdated", ...replacement }
+    : editOldCopy(state, at, (old) => ({ ...old, ...replacement }));
+  return { ...enter(copy, next), decidedAt: at };
 }
 
 const maxPreviousNodeIds = 8;
 
-function mergeRecords(current: Volume, previous: Volume): Volume {
-  const formerNodeIds = [previous.nodeId, ...(current.formerNodeIds ?? []), ...(previous.formerNodeIds ?? [])];
+function mergeRecords(latest: Volume, previous: Volume): Volume {
+  const formerNodeIds = [previous.nodeId, ...(latest.formerNodeIds ?? []), ...(previous.formerNodeIds ?? [])];
   return {
-    ...withLatestDecision(current, previous),
-    meta: { ...current.meta, createdAt: previous.meta.createdAt },
+    ...withLatestDecision(latest, previous),
+    meta: { ...latest.meta, createdAt: previous.meta.createdAt },
     formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxPreviousNodeIds),
   };
 }
@@ -285,9 +317,11 @@ function mergeRecords(current: Volume, previous: Volume): Volume {
  * The new record has only the decision that the host had stored, which may be older or newer than the cluster's. A
  * reservation is not carried over, because it is valid only for the node ID that it was made for.
  */
-function withLatestDecision(current: Volume, previous: Volume): Volume {
-  if ((current.decidedAt ?? 0) > (previous.decidedAt ?? 0)) return current;
-  const fields: readonly string[] = [...retirementFields, "decidedAt", "replaces"];
-  const decision = Object.fromEntries(Object.entries(previous).filter(([field]) => fields.includes(field)));
-  return { ...(previous.decidedAt === undefined ? current : reinstate(current)), ...decision };
+function withLatestDecision(latest: Volume, previous: Volume): Volume {
+  const { decidedAt, replaces } = previous;
+  if ((latest.decidedAt ?? 0) > (decidedAt ?? 0)) return latest;
+  const [own, earlier] = [getExistingState(latest), getExistingState(previous)];
+  const serving = decidedAt === undefined ? own : reinstate(own);
+  const state = servesTasks(previous) ? serving : earlier.kind === "reserved" ? earlier.previous : earlier;
+  return { ...enter(latest, state), ...(decidedAt !== undefined && { decidedAt }), ...(replaces && { replaces }) };
 }

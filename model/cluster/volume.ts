@@ -1,12 +1,13 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
+import type { NodeId } from "../../base/id.ts";
 import type { Node } from "../node/node.ts";
+import type { CopyState } from "../volume/copy-state.ts";
 import type { VolumeMark } from "../volume/mark.ts";
 import type { VolumeIds } from "../volume/volume-ids.ts";
 import type { Meta } from "./meta.ts";
 
 /**
- * One node's copy of a named volume. Read its state with `getCopyState`, and change it with `applyCopyEvent`.
+ * One node's copy of a named volume. Change it only with `applyCopyEvent`.
  */
 export interface Volume extends ReportedVolume {
   /** See `volumeId`. */
@@ -25,58 +26,9 @@ export interface Volume extends ReportedVolume {
   readonly storeId?: string;
   /** The node ids that the same host had before it left the swarm and rejoined, newest first. */
   readonly formerNodeIds?: readonly NodeId[];
-  /** True if the copy is abandoned, old or reserved. No task then follows it. */
-  readonly isStale?: boolean;
-  /**
-   * True if a user has selected this copy of the volume for future tasks. The copy may be empty or may not exist yet.
-   * Cleared when a task uses the copy.
-   */
-  readonly isChosen?: boolean;
-  /**
-   * Set if a volume move or a restore has replaced this copy of the volume, or if a move is still writing to it. In
-   * both cases, tasks that mount the volume are not placed on this node. `isStale` is also set, with the exception
-   * that `isOutdatedCopy` describes.
-   */
-  readonly supersededAt?: Instant;
-  /**
-   * The ID of the move that is copying the volume to this node. This record exists even before the volume is created on
-   * the node.
-   */
-  readonly reservedBy?: string;
-  /** The source node of the move in `reservedBy`. A reservation can outlive the service's record of that move. */
-  readonly movedFrom?: NodeId;
-  /** The hostname of that source, if the data was deleted or abandoned while this copy was reserved. */
-  readonly lostSource?: string;
-  /** After a volume move, the time when the old copy will be deleted from the source node. */
-  readonly expiresAt?: Instant;
-  /**
-   * A fingerprint of the old copy's files at the time of a volume move. If the files have changed since then, the copy
-   * is never deleted.
-   */
-  readonly fingerprint?: string;
-  /**
-   * Set on the old copy if this service's task did not start after a move. The task may have damaged the new copy, so
-   * the old copy does not expire, and a move that replaces it keeps its data in another volume.
-   */
-  readonly keptFor?: ServiceId;
-  /**
-   * Set on the complete copy that a failed move has left on its target. The copy has all writes up to this time. A later
-   * move to this node keeps its data in another volume.
-   */
-  readonly copiedAt?: Instant;
-  /** True if the volume was deleted on its node while a service needed the data. */
-  readonly isDeleted?: boolean;
-  /** Set if a deleted volume has files again. Tasks wait for `skein volume use`, because the files may be incomplete. */
-  readonly isUnconfirmed?: true;
-  /**
-   * Set with `supersededAt` if the files have gone back in time. `dataAt` is the last refresh or decision of which the
-   * copy has a record, or 0. `writtenAt` is set if the files were modified after the standby copy was captured.
-   */
-  readonly behind?: { readonly dataAt: Instant; readonly writtenAt?: Instant };
+  readonly state: CopyState;
   /** The time when a move, a restore or a user last selected or abandoned this copy. The later decision wins. */
   readonly decidedAt?: Instant;
-  /** The hostname of the node whose copy took the place of this copy. */
-  readonly replacedBy?: string;
   /** The store IDs of the copies whose place this copy took. A failed node cannot mark its own copy as superseded. */
   readonly replaces?: readonly string[];
 }

@@ -3,81 +3,75 @@ import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Volume } from "../cluster/volume.ts";
 import type { Standby } from "./standby.ts";
 
-/*
- * Derives the state of a volume copy from its stored fields. Only this module and manager/volume/transitions.ts use
- * those fields. See docs/internals/volumes.md for the states.
+/**
+ * The stored state of a volume copy. It is independent of the copy's availability, which depends on its node (see
+ * `getAvailability`). See docs/internals/volumes.md for the transitions.
  */
-
 export type CopyState = ExistingState | { readonly kind: "deleted"; readonly previous: ExistingState };
 
-type ExistingState =
+export type ExistingState =
   | { readonly kind: "current" | "chosen" | "unconfirmed" }
-  | { readonly kind: "abandoned"; readonly since: Instant | undefined; readonly replacedBy: string | undefined }
+  | { readonly kind: "abandoned"; readonly replacedBy?: string }
   | ({ readonly kind: "outdated" } & Replacement)
   | OldCopy
   | Reservation;
 
-interface Replacement {
+export interface Replacement {
   readonly since: Instant;
   /** The hostname of the node whose copy took the place of this copy. */
-  readonly replacedBy: string | undefined;
+  readonly replacedBy?: string;
+  /**
+   * Set if the files have gone back in time. `dataAt` is the last refresh or decision of which the copy has a record, or
+   * 0. `writtenAt` is set if the files were modified after the standby copy was captured.
+   */
+  readonly behind?: { readonly dataAt: Instant; readonly writtenAt?: Instant };
 }
 
 export interface OldCopy extends Replacement {
   readonly kind: "old";
   readonly why: "moved" | "failed-start" | "failed-move" | "replaced" | "leftover";
   /** Set by a move. The copy is deleted only if its files still have this fingerprint, and never after a failed start. */
-  readonly expiry: { readonly at: Instant; readonly fingerprint: string } | undefined;
-  /** After a failed start, the service whose task did not start. */
-  readonly keptFor: ServiceId | undefined;
+  readonly expiry?: { readonly at: Instant; readonly fingerprint: string };
+  /** After a failed start, the service whose task did not start. That task may have damaged the new copy. */
+  readonly keptFor?: ServiceId;
   /** After a failed move, the time up to which the copy has all writes. */
-  readonly completeAt: Instant | undefined;
+  readonly completeAt?: Instant;
 }
 
+/** A reservation exists even before the volume does, and can outlive the service's record of the move. */
 interface Reservation {
   readonly kind: "reserved";
   /** The ID of the move, or of the standby that a failover installs. */
   readonly by: string;
-  /** The source of the move. Version 0.1 did not store it. */
-  readonly from: NodeId | undefined;
+  /** The source of the move. */
+  readonly from?: NodeId;
   /** The hostname of that source, if its data was deleted or abandoned during the reservation. */
-  readonly lostHost: string | undefined;
+  readonly lostHost?: string;
   /** The files that were on the node before. Without an earlier old copy, this is a `leftover`. */
   readonly previous: OldCopy;
 }
 
-const plainStates = {
-  current: { kind: "current" },
-  chosen: { kind: "chosen" },
-  unconfirmed: { kind: "unconfirmed" },
-} as const;
-
-/** The state is independent of the copy's availability, which depends on its node (see `getAvailability`). */
-export function getCopyState(copy: Volume): CopyState {
-  const state = getExistingState(copy);
-  return copy.isDeleted === true ? { kind: "deleted", previous: state } : state;
+/** An old copy's reason follows from what is known about the copy. */
+export function createOldCopy(facts: Omit<OldCopy, "kind" | "why">): OldCopy {
+  return { ...facts, kind: "old", why: getOldCopyReason(facts) };
 }
 
-function getExistingState(copy: Volume): ExistingState {
-  const { supersededAt: since, replacedBy, reservedBy, expiresAt, fingerprint = "", keptFor } = copy;
-  if (since === undefined) {
-    if (copy.isStale === true) return { kind: "abandoned", since: copy.decidedAt, replacedBy };
-    if (copy.isUnconfirmed === true) return plainStates.unconfirmed;
-    return copy.isChosen === true ? plainStates.chosen : plainStates.current;
-  }
-  if (copy.isStale !== true) return { kind: "outdated", since, replacedBy };
-  const expiry = expiresAt === undefined ? undefined : { at: expiresAt, fingerprint };
-  const why = getOldCopyReason(copy);
-  const old: OldCopy = { kind: "old", why, since, replacedBy, expiry, keptFor, completeAt: copy.copiedAt };
-  if (reservedBy === undefined) return old;
-  return { kind: "reserved", by: reservedBy, from: copy.movedFrom, lostHost: copy.lostSource, previous: old };
-}
-
-function getOldCopyReason({ copiedAt, keptFor, expiresAt, replacedBy }: Volume): OldCopy["why"] {
-  if (copiedAt !== undefined) return "failed-move";
+function getOldCopyReason({ completeAt, keptFor, expiry, replacedBy }: Omit<OldCopy, "kind" | "why">): OldCopy["why"] {
+  if (completeAt !== undefined) return "failed-move";
   if (keptFor !== undefined) return "failed-start";
-  if (expiresAt !== undefined) return "moved";
+  if (expiry !== undefined) return "moved";
   return replacedBy === undefined ? "leftover" : "replaced";
+}
+
+/** A deleted copy keeps the effects of its previous state. */
+export function getExistingState({ state }: Volume): ExistingState {
+  return state.kind === "deleted" ? state.previous : state;
+}
+
+/** Defined if no task may mount the copy. */
+function getReplacement(copy: Volume): Replacement | undefined {
+  const state = getExistingState(copy);
+  return state.kind === "outdated" ? state : getOldCopy(copy);
 }
 
 /** The state of a standby copy. Like `CopyState`, it is independent of the availability of the copy's node. */
@@ -126,7 +120,7 @@ export function isChosenEmpty(copy: Volume): boolean {
 }
 
 export function isDeletedCopy(copy: Volume | undefined): boolean {
-  return copy?.isDeleted === true;
+  return copy?.state.kind === "deleted";
 }
 
 /**
@@ -139,17 +133,17 @@ export function isOutdatedCopy(copy: Volume): boolean {
 
 /** Whether the copy is outdated because it has gone back in time, for example with a snapshot of its node. */
 export function isBehindCopy(copy: Volume | undefined): boolean {
-  return copy?.behind !== undefined && isOutdatedCopy(copy);
+  return copy !== undefined && isOutdatedCopy(copy) && getRestoredTime(copy) !== undefined;
 }
 
 /** Returns the time to which an outdated or old copy has gone back. It is 0 if the copy has no record of any time. */
 export function getRestoredTime(copy: Volume): Instant | undefined {
-  return mayBeMounted(copy) ? undefined : copy.behind?.dataAt;
+  return getReplacement(copy)?.behind?.dataAt;
 }
 
 /** Returns the last write to these restored copies, if a task has used them since, so that no other copy has it. */
 export function getDivergenceTime(copies: readonly Volume[]): Instant | undefined {
-  const times = copies.flatMap((copy) => (mayBeMounted(copy) ? [] : (copy.behind?.writtenAt ?? [])));
+  const times = copies.flatMap((copy) => getReplacement(copy)?.behind?.writtenAt ?? []);
   return times.length === 0 ? undefined : Math.max(...times);
 }
 
@@ -166,15 +160,18 @@ export function getOldCopy(copy: Volume | undefined): OldCopy | undefined {
 
 /** Returns the hostname of the node whose copy took the place of this copy. */
 export function getSuccessorHost(copy: Volume | undefined): string | undefined {
-  return copy?.replacedBy;
+  if (copy === undefined) return undefined;
+  const state = getExistingState(copy);
+  return (state.kind === "abandoned" ? state : getReplacement(copy))?.replacedBy;
 }
 
 /** Returns the time up to which a retired copy received its service's writes, at the latest. */
 export function getRetirementTime(copy: Volume): Instant | undefined {
   if (servesTasks(copy)) return undefined;
   const restoredTime = getRestoredTime(copy);
-  if (restoredTime !== undefined) return copy.copiedAt ?? (restoredTime || copy.meta.createdAt);
-  return copy.copiedAt ?? copy.supersededAt ?? copy.decidedAt;
+  const retiredAt =
+    restoredTime === undefined ? (getReplacement(copy)?.since ?? copy.decidedAt) : restoredTime || copy.meta.createdAt;
+  return getOldCopy(copy)?.completeAt ?? retiredAt;
 }
 
 /** Returns whether this copy of the volume may contain node-local data, and tasks follow it. */

@@ -25,7 +25,15 @@ test("the metrics reference lists exactly the exported metrics, each with its ty
   const TaskTemplate = { ...service.spec.TaskTemplate, ContainerSpec: { Image: "db", Mounts: [mount] } };
   const database = sample.service("db", sample.spec("db", { TaskTemplate }));
   endpoint.manager.put("service", database);
-  endpoint.manager.put("volume", { id: "source/data", meta, name: "data", content: "data", nodeId, hostname: "w1" });
+  endpoint.manager.put("volume", {
+    id: "source/data",
+    meta,
+    name: "data",
+    content: "data",
+    state: { kind: "current" },
+    nodeId,
+    hostname: "w1",
+  });
   const source = { serviceId: database.id, slot: 1, volumes: ["data"], from: nodeId };
   endpoint.manager.put("standby", { id: "standby", meta, ...source, wantedSince: 0 });
   // Add a task with checks, because their metrics are exported only for such tasks.

@@ -22,6 +22,7 @@ import type { Service, SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { replicaRole } from "../../../model/task/role.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { mayBeMounted } from "../../../model/volume/copy-state.ts";
 import { listStacks } from "../../authz/rbac/stack-owner.ts";
 import { requireAccess } from "../../control/test/features.ts";
 import { createSnapshotLister, type SnapshotLister } from "../../features/backups/io/repository.ts";
@@ -118,7 +119,7 @@ export class FakeManager implements ManagerBackend {
       volume: (id) => this.tables.volume.get(id),
       volumes: () => this.tables.volume.values(),
       volumesNamed: (name) => [...this.tables.volume.values()].filter((row) => row.name === name),
-      supersededVolumes: () => [...this.tables.volume.values()].filter((row) => row.supersededAt !== undefined),
+      supersededVolumes: () => [...this.tables.volume.values()].filter((row) => !mayBeMounted(row)),
       volumeReport: (id) => this.tables.volumeReport.get(id),
       replica: (id, slot) => this.tables.replica.get(replicaId(id, slot)),
       replicasOf: (id) => [...this.tables.replica.values()].filter(({ serviceId }) => serviceId === id),

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { isRunning } from "../../../model/task/task.ts";
+import { attractsTasks } from "../../../model/volume/copy-state.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { minuteMs, Simulation } from "./control/test/simulation.ts";
 import { describeNewerCopies, describeUnusedCopies, findRestoreNode } from "./restore-plan.ts";
@@ -57,7 +58,7 @@ describe("a leftover volume of the same name on another node", () => {
     simulation.restore("recoverService", "m1");
     expect(listHosts(simulation.wait(minuteMs))).toEqual(["m1"]);
     expect(simulation.node("w2").volumes.get("data")).toBe(7);
-    expect(["w1", "w2"].map((node) => simulation.state.volume(`${node}/data`)?.isStale)).toEqual([true, undefined]);
+    expect(["w1", "w2"].map((node) => attractsTasks(simulation.state.volume(`${node}/data`)))).toEqual([false, true]);
   });
 
   test("is kept as previous data if the user follows the advice for recovering onto that node", () => {

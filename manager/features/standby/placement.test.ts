@@ -3,6 +3,7 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { describeFailover } from "../../../client/standby.ts";
 import { validateLabelGroups } from "../../../model/labels/registry.ts";
+import { attractsTasks } from "../../../model/volume/copy-state.ts";
 import { findProblems, findServiceProblems } from "../../api/overview/problem.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
 import { jumpClock } from "../../io/leader/test/jump-clock.ts";
@@ -57,7 +58,7 @@ test("does not abandon a source that returns before the failover is committed", 
     state: "failed",
     error: expect.stringContaining("available again"),
   });
-  expect(cluster.state.volume("w1/data")?.isStale).toBeUndefined();
+  expect(attractsTasks(cluster.state.volume("w1/data"))).toBe(true);
   expect(cluster.service.holds).toBeUndefined();
 });
 

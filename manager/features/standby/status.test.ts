@@ -3,7 +3,6 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { describeFailover } from "../../../client/standby.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
-import { getCopyState } from "../../../model/volume/copy-state.ts";
 import type { Standby } from "../../../model/volume/standby.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
@@ -144,7 +143,7 @@ test("treats a removed old copy that returns with a restored disk as an old copy
   expect(findCopy()).toBeUndefined();
   const volumes = [{ name: "data", content: "data", mark: { at: decidedAt, isSuperseded: true } }];
   cluster.run({ kind: "reportVolumes", nodeId: asId("w1"), inventory: { storeId, volumes } });
-  expect(getCopyState(findCopy()).kind).toBe("old");
+  expect(findCopy().state.kind).toBe("old");
 });
 
 test("advises a failover only while the node of the standby copy is available", () => {

@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { isLive } from "../../../model/task/task.ts";
-import { getCopyState } from "../../../model/volume/copy-state.ts";
 import { getMissingMark } from "../../../model/volume/mark.ts";
 import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";
 import { createCluster } from "./test/cluster.ts";
@@ -68,7 +67,7 @@ test.each(orders)("restarts the task if report $last precedes the revert and rep
   noteRevert();
   report(steps[order.late]);
   report(steps.at(-1));
-  expect([getCopyState(getCopy()).kind, listNodes()]).toEqual(["chosen", ["w2"]]);
+  expect([getCopy().state.kind, listNodes()]).toEqual(["chosen", ["w2"]]);
 });
 
 test("no longer treats the copy as chosen if a user deletes the restored volume", () => {
@@ -76,7 +75,7 @@ test("no longer treats the copy as chosen if a user deletes the restored volume"
   fail();
   noteRevert();
   for (const step of [steps.at(-1), undefined]) report(step);
-  expect(getCopyState(getCopy())).toEqual({ kind: "deleted", previous: { kind: "current" } });
+  expect(getCopy().state).toEqual({ kind: "deleted", previous: { kind: "current" } });
 });
 
 test.each([
@@ -89,7 +88,7 @@ test.each([
   for (const step of steps.slice(0, last + 1)) report(step);
   fail();
   noteRevert(false);
-  expect([getCopyState(getCopy()).kind, listNodes()]).toEqual([state, [undefined]]);
+  expect([getCopy().state.kind, listNodes()]).toEqual([state, [undefined]]);
 });
 
 test("restarts the task if the standby copy was lost before the node changed any volume", () => {

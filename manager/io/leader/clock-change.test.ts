@@ -81,16 +81,13 @@ test("moves the expiry of an old volume copy, but not its decision counter", () 
     meta,
     name: "data",
     nodeId: "w9",
-    isStale: true,
-    supersededAt: at,
+    state: { kind: "old", why: "moved", since: at, expiry: { at: at + dayMs } },
     decidedAt: at,
-    expiresAt: at + dayMs,
   };
   apply(world.state, { index: world.state.index + 1, nowMs: at, changes: [{ table: "volume", id: "v", row }] });
   jumpClock(world, -1_000 * dayMs);
   expect(world.state.volume("v")).toMatchObject({
-    supersededAt: world.now,
-    expiresAt: world.now + dayMs,
+    state: { since: world.now, expiry: { at: world.now + dayMs } },
     decidedAt: at,
   });
 });

@@ -10,6 +10,7 @@ import { listDnsOnlyTasks, selectBackends } from "../../../model/task/backends.t
 import { failsReadyCheck, passesPrimaryCheck } from "../../../model/task/checks.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
+import { attractsTasks, isChosenCopy, mayBeMounted } from "../../../model/volume/copy-state.ts";
 import type { AppliedChange, State } from "../../store/state.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { computeItems } from "./items.ts";
@@ -61,7 +62,7 @@ export class Printer {
   volumes(): readonly string[] {
     return [...this.#state().volumes()]
       .map((copy) => {
-        const flags = `${copy.isStale ? " stale" : ""}${copy.supersededAt ? " superseded" : ""}${copy.isChosen ? " chosen" : ""}`;
+        const flags = `${attractsTasks(copy) ? "" : " stale"}${mayBeMounted(copy) ? "" : " superseded"}${isChosenCopy(copy) ? " chosen" : ""}`;
         return `${copy.name} on ${copy.nodeId} ${copy.content} ${getAvailability(this.#state(), copy)}${flags}`;
       })
       .sort();

@@ -6,6 +6,7 @@ import { nodeMigration } from "./node.ts";
 import { serviceMigration } from "./service.ts";
 import { stackMigration } from "./stack.ts";
 import { taskMigration } from "./task.ts";
+import { volumeMigration } from "./volume.ts";
 
 /** Each migration receives the result of the previous migration. */
 const migrations: readonly RowMigration[] = [
@@ -14,6 +15,7 @@ const migrations: readonly RowMigration[] = [
   taskMigration,
   serviceMigration,
   nameserverMigration,
+  volumeMigration,
   stackMigration,
 ];
 

@@ -82,9 +82,9 @@ export class CopyActions {
 
   /** Copies some files into a deleted volume. They become the latest data only once the admin selects them. */
   #refill(): void {
-    for (const { nodeId, isDeleted } of this.#world.state.volumesNamed(name)) {
+    for (const { nodeId, state } of this.#world.state.volumesNamed(name)) {
       const disk = this.#disks.get(nodeId);
-      if (disk === undefined || isDeleted !== true) continue;
+      if (disk === undefined || state.kind !== "deleted") continue;
       disk.recreate(name);
       this.#data.renumber(disk, name);
     }

@@ -6,6 +6,7 @@ import { getServingService, isHeld, isReplica } from "../../../model/release/hol
 import type { Service } from "../../../model/service/service.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import { isLive, isRunning } from "../../../model/task/task.ts";
+import { getReservation } from "../../../model/volume/copy-state.ts";
 import { isMoveActive, type VolumeMove } from "../../../model/volume/move.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { DataInvariant } from "./data-invariant.ts";
@@ -53,7 +54,7 @@ function allows({ Placement }: TaskSpec, node: NodeId | undefined): boolean {
  * constraints exclude the node that has its data, or a user has deleted the data.
  */
 export function checkOperationsEnded(state: State, data: DataInvariant): void {
-  const reserved = [...state.volumes()].find(({ reservedBy }) => reservedBy !== undefined);
+  const reserved = [...state.volumes()].find((copy) => getReservation(copy) !== undefined);
   assertInvariant(reserved === undefined, `volume ${reserved?.id} stays reserved`);
   for (const service of [...state.services()].map(getServingService)) {
     const { id, spec, holds, updateStatus } = service;

@@ -33,7 +33,7 @@ import { listActiveSpecs } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isLive, type Task, type TaskState } from "../../../model/task/task.ts";
-import { getCopyState, getStandbyState } from "../../../model/volume/copy-state.ts";
+import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import type { DataMount } from "../../../model/volume/data-mount.ts";
 import type { MarkRequest } from "../../../model/volume/mark.ts";
 import { isMoveInProgress } from "../../../model/volume/move.ts";
@@ -280,7 +280,7 @@ export class Storage {
 
   #recordState(copy: Volume): void {
     this.snapshots.checkCopy(copy);
-    const state = getCopyState(copy);
+    const state = copy.state;
     this.#reached?.add(state.kind === "old" ? state.why : state.kind);
     if (state.kind === "reserved" && state.lostHost !== undefined) this.#reached?.add("lost-source");
     if (copy.isUnmounted === true) this.#reached?.add("unmounted");

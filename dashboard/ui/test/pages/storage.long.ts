@@ -208,7 +208,7 @@ describe("volumes", () => {
     await dialog().getByText("the next task starts with an empty volume").waitFor();
     await submitLoss("skein volume forget blog_data --node w1");
     expect([...storage.rows.volumesNamed("blog_data")].filter(({ nodeId }) => nodeId === "w1")).toMatchObject([
-      { isStale: true },
+      { state: { kind: "abandoned" } },
     ]);
   });
 });

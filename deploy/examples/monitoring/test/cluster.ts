@@ -52,7 +52,15 @@ export function addProductionFeatures(manager: FakeManager): void {
     due: {},
     slots: { 1: { since: 0, lastGoodAt: sample.at } },
   });
-  manager.put("volume", { id: "n1/data", meta, name: "data", content: "data", nodeId, hostname: "m1" });
+  manager.put("volume", {
+    id: "n1/data",
+    meta,
+    name: "data",
+    content: "data",
+    state: { kind: "current" },
+    nodeId,
+    hostname: "m1",
+  });
   manager.put("node", sample.node("n3", "w1"));
   const source = { serviceId: id, slot: 1, volumes: ["data"], from: nodeId };
   manager.put("standby", { id: "standby", meta, ...source, to: asId("n3"), wantedSince: 0, capturedAt: sample.at });

@@ -9,7 +9,6 @@ import { volumeUsageQuery } from "../../../../model/parse/node-queries.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
 import {
   attractsTasks,
-  getCopyState,
   getOldCopy,
   getReservation,
   getRetirementTime,
@@ -181,7 +180,7 @@ function convertCopies(
       Availability: getAvailability(view, copy),
       ...(isDeletedCopy(copy) && { Deleted: true }),
       // Clients must not treat the leftover of a move or a restore as data that a service needs.
-      State: copy.isStaging === true ? "abandoned" : getCopyState(copy).kind,
+      State: copy.isStaging === true ? "abandoned" : copy.state.kind,
       AgeSeconds: Math.max(0, Math.floor(ageMs / 1_000)),
       ...(recovery !== undefined && { Recovery: recovery }),
       Content: copy.content,

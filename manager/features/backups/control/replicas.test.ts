@@ -3,6 +3,7 @@ import { assertPresent } from "../../../../base/assert.ts";
 import { asId } from "../../../../base/id.ts";
 import { findBackups } from "../../../../model/backup/stored-backup.ts";
 import { isLive } from "../../../../model/task/task.ts";
+import { attractsTasks } from "../../../../model/volume/copy-state.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { Simulation } from "./test/simulation.ts";
 
@@ -87,7 +88,7 @@ function stopSeparateReplicas() {
 test("keeps the copy of another replica when the user selects the copy of a replica", () => {
   const { simulation, first, second, use, start } = stopSeparateReplicas();
   use(second);
-  expect(simulation.state.volume(`${first}/data`)?.isStale).toBeUndefined();
+  expect(attractsTasks(simulation.state.volume(`${first}/data`))).toBe(true);
   expect(start()).toEqual([first, second]);
 });
 

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
 import { findBackups } from "../../../../model/backup/stored-backup.ts";
 import { isRunning } from "../../../../model/task/task.ts";
+import { attractsTasks } from "../../../../model/volume/copy-state.ts";
 import { findProblems } from "../../../api/overview/problem.ts";
 import { jumpClock } from "../../../io/leader/test/jump-clock.ts";
 import { joinCommand } from "../../../plan/scenario/leader.ts";
@@ -299,7 +300,7 @@ describe("restores", () => {
       simulation.wait(minuteMs).setStatus("w2", "down");
       simulation.run({ kind: "createService", spec });
       expect(listHosts(simulation.wait(30 * dayMs))).toEqual([]);
-      expect(simulation.state.volume("w1/data")?.isStale).toBe(true);
+      expect(attractsTasks(simulation.state.volume("w1/data"))).toBe(false);
     },
   );
 
@@ -346,7 +347,7 @@ describe("restores", () => {
     simulation.settle().run({ kind: "removeService", id: simulation.service.id });
     simulation.wait(minuteMs).run({ kind: "createService", spec });
     expect(listHosts(simulation.wait(minuteMs))).toEqual(["w2"]);
-    expect(simulation.state.volume("w9/data")?.isStale).toBe(true);
+    expect(attractsTasks(simulation.state.volume("w9/data"))).toBe(false);
   });
 
   test("recovers one replica without affecting other replicas that use the same volume name", () => {
@@ -358,7 +359,7 @@ describe("restores", () => {
     expect(() => simulation.restore("recoverService", other, backup)).toThrow("keeps its data in volume data");
     simulation.restore("recoverService", other === "m1" ? "w2" : "m1", backup);
     expect(listHosts(simulation.wait(minuteMs)).sort()).toEqual(["m1", "w2"]);
-    expect(simulation.state.volume(`${other}/data`)?.isStale).toBeUndefined();
+    expect(attractsTasks(simulation.state.volume(`${other}/data`))).toBe(true);
   });
 });
 
