@@ -65,18 +65,13 @@ export async function readKeptState(
   const stats = await ignoreMissingFile(stat(kept));
   if (stats === undefined) return undefined;
   // Imported lazily, so that workers do not load Raft and the store.
-  const { readStoredState } = await import("../../raft/io/read-stored-state.ts");
-  const store = new (await import("../../manager/io/store.ts")).Store();
-  const lastEntry = await readStoredState({
+  const { loadKeptState } = await import("../../manager/io/read-kept-state.ts");
+  const files = {
     directory: kept,
     encryptionKey: Buffer.from(key, "base64"),
     olderKeys: olderKeys.map((older) => Buffer.from(older, "base64")),
-    stateMachine: store,
-  });
-  // Only a migrated state can be compared with the current state.
-  const view = (await import("../../manager/store/draft.ts")).createDraft(store.state);
-  (await import("../../manager/store/migration/state.ts")).migrateState(view, Math.floor(stats.mtimeMs));
-  return { view, lastEntry, keptAt: stats.mtimeMs };
+  };
+  return await loadKeptState(files, stats.mtimeMs);
 }
 
 /** The kept state contains secrets that users may have removed since. Returns true if it has been deleted. */
