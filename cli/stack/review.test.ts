@@ -59,6 +59,34 @@ describe("a deploy that switches the volume", () => {
   });
 });
 
+describe("a deploy without the .env file", () => {
+  const withCommand = (argument: string): string => `{ services: { db: { image: db, command: [db, "${argument}"] } } }`;
+  const variable = (text: string): string => `\${${text}}`;
+
+  test.each([
+    ["a part of an argument", withCommand(`--password=${variable("KEY")}!`)],
+    ["a default", withCommand(variable("KEY:-changeme"))],
+    ["an environment variable without a value", "{ services: { db: { image: db, environment: [KEY] } } }"],
+    [
+      "a base service",
+      `{ services: { base: { image: db, user: "u${variable("KEY")}", profiles: [no] }, db: { extends: base, profiles: !reset [] } } }`,
+    ],
+    [
+      "a config",
+      `{ services: { db: { image: db, configs: [c] } }, configs: { c: { content: "a${variable("KEY")}" } } }`,
+    ],
+  ])("is refused once if the variable is used in %s", async (_, file) => {
+    writeFileSync(join(directory, ".env"), "KEY=secret");
+    expect(await deploy(file)).toMatchObject({ exitCode: 0, stderr: "" });
+    for (const text of ["", "KEY="]) {
+      writeFileSync(join(directory, ".env"), text);
+      expect(await deploy(file)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("accept=variable:KEY") });
+    }
+    expect((await deploy(file, "--yes")).exitCode).toBe(0);
+    expect((await deploy(file.replace("image: db", "image: db2"))).exitCode).toBe(0);
+  });
+});
+
 test("advises a secret definition that keeps a rotation", async () => {
   const file = (secret: string): string =>
     `{ services: { db: { image: db, secrets: [pw] } }, secrets: { pw: ${secret} } }`;

@@ -12,6 +12,7 @@ import { isImageReference, withTag } from "../../../client/text/image.ts";
 import type { ServiceCreateResponse } from "../../../model/api/responses.ts";
 import { getRegistryAuthHeader } from "../../api/registry-auth.ts";
 import { type Context, command } from "../../command.ts";
+import { yesFlag } from "../../confirm.ts";
 import { readFileLimited } from "../../read-limited.ts";
 import { buildServiceSpec } from "../spec/create.ts";
 import { type CreateValues, createFlags } from "../spec/flags.ts";
@@ -38,7 +39,7 @@ export const create = command({
     ],
   ],
   next: "run 'skein service ps NAME' to list the tasks, or 'skein service logs NAME' to view their logs",
-  flags: createFlags,
+  flags: { ...createFlags, yes: yesFlag },
   arguments: { min: 1 },
   stopAtArguments: true,
   run: async (context, values, rest) => {

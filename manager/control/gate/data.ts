@@ -50,9 +50,10 @@ export function listLostData({ services, changed }: Transition): readonly Loss[]
       const successor =
         after === undefined ? successorsByTarget.get(old.Target)?.[0] : unrelated && { service, mount: unrelated };
       if (successor !== undefined) return [describeSwitch(from, old, successor)];
-      const subject = after === undefined ? `service ${name} is removed, and` : `service ${name}`;
       return [
-        `${subject} no longer mounts ${from}, whose data is neither copied nor deleted: to keep using that data, restore the mount`,
+        after === undefined
+          ? `service ${name} is removed, and leaves its data in ${from} unused: to keep the service, check the stack's name and files`
+          : `service ${name} no longer mounts ${from}, whose data is neither copied nor deleted: to keep using that data, restore the mount`,
       ];
     };
     // The mounts of an update that waits for its release command have no data yet.

@@ -323,6 +323,18 @@ describe("stacks", () => {
     await page.getByRole("heading", { name: "shop_data" }).waitFor();
   });
 
+  test("keeps a stack with data unless the user accepts the loss", async () => {
+    storage.deploy("shop");
+    await open("/stacks/shop");
+    await user.press("Remove");
+    await user.press("Remove", dialog());
+    const prompt = page.getByRole("dialog", { name: "Accept this loss?" });
+    await prompt.locator(".is-blocked").getByText("leaves its data in shop_data").waitFor();
+    await user.press("Cancel", prompt);
+    await user.waitForText("Canceled. Nothing was changed.");
+    expect(storage.simulation.settle().state.serviceByName("shop_db")).toBeDefined();
+  });
+
   test("opens a stack in the editor, and removes the stack", async () => {
     storage.deploy("shop");
     await open("/stacks/shop");
