@@ -2,7 +2,9 @@ import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { omit } from "../../base/collections.ts";
 import { docker, hasRecordedDockerCli } from "../../deploy/setup/docker-cli.ts";
+import { variablesLabel } from "../../model/labels/stack.ts";
 import type { StackDeployRequest } from "../../model/stack/api.ts";
 import { type Flags, parseFlags } from "../flag.ts";
 import { createFlags, updateFlags } from "../service/spec/flags.ts";
@@ -121,7 +123,8 @@ function expectSameObjects(sent: readonly RecordedRequest[], recorded: readonly 
   for (const [kind, objects = []] of Object.entries({
     secrets: Secrets,
     configs: Configs,
-    services: Services?.map(({ Spec }) => Spec),
+    // Only Skein records the variables of the file.
+    services: Services?.map(({ Spec }) => ({ ...Spec, Labels: omit(Spec.Labels, [variablesLabel]) })),
   })) {
     expect(objects).toHaveLength(list(kind).length);
     for (const object of list(kind)) expect(objects).toContainEqual(object);

@@ -1,6 +1,6 @@
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { variablesLabel } from "../../../model/labels/stack.ts";
-import { formatVariables, type VariableState } from "../../../model/labels/variables.ts";
+import { formatVariables, parseVariables, type VariableState } from "../../../model/labels/variables.ts";
 import type { Diagnostics, SourceLocation } from "../source-location.ts";
 import { withBases } from "./profile.ts";
 
@@ -32,13 +32,15 @@ export function listVariableUses(
   return new Map(entries.filter(([, uses]) => uses.size > 0));
 }
 
-/** A file without variables, such as an export, keeps the deployed record for the next deploy of the original file. */
+/** A file that has only some of the recorded variables, such as an export, keeps the record for the original file. */
 export function withVariablesLabel(
   labels: Labels,
-  uses: ReadonlyMap<string, VariableState> | undefined,
-  deployed: Labels | undefined,
+  uses: ReadonlyMap<string, VariableState> = new Map(),
+  deployed: Labels = {},
 ): Labels {
-  const record = uses === undefined ? deployed?.[variablesLabel] : formatVariables(uses);
+  const known = parseVariables(deployed);
+  const isKnown = [...uses].every(([name, state]) => known.get(name) === state);
+  const record = isKnown ? deployed[variablesLabel] : formatVariables(uses);
   return record === undefined ? labels : { ...labels, [variablesLabel]: record };
 }
 

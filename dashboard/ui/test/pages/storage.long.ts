@@ -265,7 +265,7 @@ describe("backups", () => {
     expect(storage.rows.tasksOfService(id).map((task) => [task.id, task.desiredState])).toEqual(tasks);
     await user.press("Backup settings");
     await field("Target").selectOption("");
-    await submit("--label-rm skein.backup.to");
+    await submitLoss("--label-rm skein.backup.to");
     expect(storage.service("shop_db").spec.Labels).toEqual(spec.Labels);
   });
 

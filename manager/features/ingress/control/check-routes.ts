@@ -4,7 +4,7 @@ import { decodeContent } from "../../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
 import { accessKeys, getRouteLabel, isRestriction } from "../../../../model/http/route.ts";
 import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/route-options.ts";
-import { listLabeledRoutes, listMissingRestrictions, listWeakenedUrls } from "../../../../model/http/serving-route.ts";
+import { listLabeledRoutes, listWeakenedUrls } from "../../../../model/http/serving-route.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isHostOrNoneNetwork } from "../../../../model/network/local.ts";
@@ -34,9 +34,7 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
   const { service, isRollback } = check;
   if (isRollback === true && check.isDeploy !== true && service !== undefined)
     requireSafeRollback(draft, service, spec);
-  const accessWarnings =
-    service === undefined || isRevisionStep(check) ? [] : listAccessWarnings(draft, service, spec, check);
-  if (getServiceSettings(spec).routes.length === 0) return accessWarnings;
+  if (getServiceSettings(spec).routes.length === 0) return [];
   rejectExclusiveNetwork(draft, spec);
   requireMatchingCertificates(draft, spec, check);
   requireAuthRoutes(draft, spec, check);
@@ -48,7 +46,6 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
     ...(conflict === undefined ? [] : [describeHandover(conflict)]),
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(check.beforeRevision ?? draft)),
     ...(check.service ? listStaleProxyWarnings(draft, check.service, spec) : []),
-    ...accessWarnings,
   ];
 }
 
@@ -85,59 +82,6 @@ function requireSafeRollback(draft: Draft, service: Service, spec: ServiceSpec):
       : "To restore the routes too, use skein stack rollback, or deploy the earlier compose file";
   throw invalid(
     `${cause}, so service ${spec.Name} was not rolled back. ${restoreAll}. To restore only the image, run: skein service update --image ${spec.TaskTemplate.ContainerSpec.Image} ${spec.Name}`,
-  );
-}
-
-/**
- * A user who aborts a release may not expect that the rollback also reverts the labels that protect a route. The docker
- * CLI deploys services in any order, so it can remove a protected route before another service has that route.
- */
-function listAccessWarnings(
-  draft: Draft,
-  service: Service,
-  after: ServiceSpec,
-  check: ServiceCheck,
-): readonly string[] {
-  if (check.isRollback !== true && check.isDeploy !== true) return [];
-  const weakened = listWeakenedBy(draft, service, after);
-  if (check.isRollback !== true) {
-    const urls = weakened
-      .filter(
-        ({ source: { labels, route }, fallback }) =>
-          labels !== service.spec.Labels || fallback.labels !== after.Labels || fallback.route.name !== route.name,
-      )
-      .map(({ host, path }) => host + path);
-    // A stack revision, which is a compound command, already moves routes in a safe order.
-    const fix =
-      check.context.execute === undefined
-        ? "to move a protected route between services, use skein stack deploy"
-        : "if the path must stay protected, give that route the same restrictions";
-    return urls.length === 0
-      ? []
-      : [`a route with other or no access restrictions now serves ${[...new Set(urls)].join(", ")}: ${fix}`];
-  }
-  const removed = getServiceSettings(after).routes.flatMap(({ name, hosts }) =>
-    accessKeys
-      .map((key) => getRouteLabel(name, key))
-      .filter((label) => isRestriction(service.spec.Labels[label]) && !isRestriction(after.Labels[label]))
-      .map((label) => [label, hosts[0]] as const),
-  );
-  const lost = weakened.flatMap(({ host, source, fallback }) =>
-    listMissingRestrictions(fallback.labels, fallback.route.name, source).map(
-      ([key]) => [getRouteLabel(source.route.name, key), host] as const,
-    ),
-  );
-  const getFix = (label: string): string => {
-    const prefix = label.slice(0, label.lastIndexOf("."));
-    // A route without a host is invalid, so the label cannot be added on its own.
-    return after.Labels[`${prefix}.host`] === undefined
-      ? `if the path must stay protected, add the label again together with the route's other labels, such as ${prefix}.host`
-      : "add the label again if the route needs it";
-  };
-  return [...new Map([...lost, ...removed])].map(([label, host]) =>
-    after.Labels[label] === undefined
-      ? `the rollback removes the label ${label}, which restricted access to ${host}: ${getFix(label)}`
-      : `the rollback changes the route of the label ${label}, which restricted access to ${host}: check the route with skein route ls`,
   );
 }
 
