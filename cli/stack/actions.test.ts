@@ -56,6 +56,12 @@ async function deployRevision(): Promise<void> {
   await run("stack", "deploy", "--resolve-image=never", "shop");
 }
 
+/** Lets the managers' clock pass the timeout once the command prints its first step. */
+function runUntilTimeout(action: string): Promise<Outcome> {
+  const onPrint = (text: string): void => void (/^\w+ing service/.test(text) && cluster.play("wait 5000"));
+  return skein(["stack", action, "--timeout=5s", "shop"], { host: cluster.host, directory, onPrint });
+}
+
 const getService = (key: string) => cluster.world.state.serviceByName(`shop_${key}`);
 const listTaskIds = (): readonly string[] => [...cluster.world.state.tasks()].map(({ id }) => id).toSorted();
 const completeJob = (): void => cluster.play("report shop_migrate.m1a=complete");
@@ -113,7 +119,7 @@ test("leaves the dependents stopped when a dependency does not start", async () 
   completeJob();
   await run("stack", "stop", "shop");
   await run("node", "update", "--availability=drain", "m1");
-  const { exitCode, stderr } = await tryRun("stack", "start", "--timeout=5s", "shop");
+  const { exitCode, stderr } = await runUntilTimeout("start");
   expect(exitCode).toBe(1);
   expect(stderr).toContain("services not started: shop_migrate, shop_app, shop_proxy");
   expect(isStopped(getService("app")?.spec ?? { Labels: {} })).toBe(true);
@@ -122,9 +128,9 @@ test("leaves the dependents stopped when a dependency does not start", async () 
 test("names the node that is down when a stop cannot be confirmed, and `--detach` stops the rest", async () => {
   await deploy();
   cluster.play("kill m1");
-  const { exitCode, stderr } = await tryRun("stack", "stop", "--timeout=5s", "shop");
+  const { exitCode, stderr } = await runUntilTimeout("stop");
   expect(exitCode).toBe(1);
-  expect(stderr).toMatch(/shop_proxy\.1 unknown: node m1 is down.*--detach/);
+  expect(stderr).toMatch(/shop_proxy: a node is down.*--detach/);
   await run("stack", "stop", "--detach", "shop");
   expect(isStopped(getService("db")?.spec ?? { Labels: {} })).toBe(true);
 });
@@ -177,15 +183,16 @@ test("fails for a viewer, for another stack's deployer, and for a restart of a s
   expect((await tryRun("stack", "restart", "shop")).stderr).toContain("skein stack start shop");
 });
 
-test("names the remaining services when `stack start` is interrupted while a dependency starts", async () => {
+test("starts the remaining services after `stack start` is interrupted while a dependency starts", async () => {
   await deploy();
+  completeJob();
   await run("stack", "stop", "-d", "shop");
   cluster.pauseTasks();
   const options = { host: cluster.host, directory, interruptAt: "shop_db: 0/1" };
   const { exitCode, stderr } = await skein(["stack", "start", "shop"], options);
-  const hint =
-    "Interrupted. Services not started: shop_migrate, shop_app, shop_proxy. To continue, run the command again.";
-  expect([exitCode, stderr]).toEqual([130, expect.stringContaining(hint)]);
+  expect([exitCode, stderr]).toEqual([130, expect.stringContaining("The start continues in the background.")]);
+  cluster.runTasks();
+  expect(listStopped()).toEqual([]);
 });
 
 test("says that the deploy continues when `stack deploy` is interrupted while a dependency starts", async () => {

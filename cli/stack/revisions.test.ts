@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { precondition } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
+import { FakeManager } from "../../manager/api/test/fake-manager.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
@@ -181,6 +182,55 @@ test("names a node that is down, and does not count its tasks", async () => {
   cluster.play("kill m1");
   expect(readTable((await deploy(1, "-d")).stdout)).toContain("shop_db|0/1|-|not running (node m1 is down)");
   expect((await run("stack history --format {{.Running}} shop")).stdout.trim()).toBe("");
+});
+
+test("exits with code 1 if an unchanged service runs no task, and rolls nothing back", async () => {
+  writeFileSync(
+    join(directory, "compose.yml"),
+    JSON.stringify({ services: { db: { image: "db:1", volumes: ["data:/data"] } }, volumes: { data: {} } }),
+  );
+  await run("stack deploy --resolve-image=never shop");
+  cluster.pauseTasks();
+  cluster.play("kill m1");
+  const stderr = expect.stringContaining("service shop_db runs no task");
+  expect(await run("stack deploy --resolve-image=never shop")).toMatchObject({ exitCode: 1, stderr });
+  expect(await readHistory()).toEqual(["2/deploy/succeeded", "1/deploy/succeeded"]);
+});
+
+test("exits with code 0 for a service that needs no task", async () => {
+  write(1, { deploy: { replicas: 0 } });
+  const { exitCode, stdout } = await run("stack deploy --resolve-image=never shop");
+  expect([exitCode, readTable(stdout)?.[2]]).toEqual([0, "shop_web|0/0|1|scaled to 0"]);
+});
+
+describe("the exit code of a deploy with a route", () => {
+  const deployRoute = (allow: string) => {
+    write(1, { "x-skein": { http: { host: "web.test", port: 80, tls: "off", allow } } });
+    return run("stack deploy --resolve-image=never shop");
+  };
+
+  test("is 1 if no node serves the route", async () => {
+    await run("node update --label-add skein.ingress=false m1");
+    expect(await deployRoute("10.0.0.0/8")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("no node serves http://web.test"),
+    });
+  });
+
+  test.each([
+    [true, "10.1.0.0/16", 1],
+    [true, "10.0.0.0/8", 0],
+    [false, "10.1.0.0/16", 0],
+  ])(
+    "with a disconnected node whose proxy responds (%s) and the allow list %s is %i",
+    async (responds, allow, exitCode) => {
+      await deployRoute("10.0.0.0/8");
+      const probe = vi.spyOn(FakeManager.prototype, "probePort").mockResolvedValue(responds);
+      const outcome = await deployRoute(allow);
+      probe.mockRestore();
+      expect(outcome.exitCode, outcome.stderr).toBe(exitCode);
+    },
+  );
 });
 
 test("prints a rollback that returns to the newer database after the older image has failed", async () => {

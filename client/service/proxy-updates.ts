@@ -6,14 +6,14 @@ import { escapeLine } from "../text/escape.ts";
 import { type Progress, waitFor } from "../wait.ts";
 
 /**
- * Waits until the proxies serve the current routes of the services, such as a new host or allow list. A failed proxy is
- * only a warning, because users deploy their routes before another web server releases the ports.
+ * Waits until the proxies serve the current routes of the services, such as a new host or allow list. Returns exit
+ * code 1 if no proxy serves the routes, or if a proxy still admits clients that the routes reject.
  */
 export async function waitForProxies(
   context: ClientContext,
   filters: { readonly stack: readonly string[] } | { readonly service: readonly string[] },
   { quiet, timeoutMs }: { readonly quiet: boolean | undefined; readonly timeoutMs: number },
-): Promise<void> {
+): Promise<number> {
   let hosts = "";
   const poll = async (): Promise<Progress<readonly PendingProxy[]>> => {
     const query = { filters: encodeFilters([], filters) };
@@ -33,8 +33,13 @@ export async function waitForProxies(
     interruptHint: "The proxies apply the routes in the background.",
     timeout: timeoutMs > 0 ? { ms: timeoutMs, onExpiry } : undefined,
   });
-  for (const { Hostname, Error: error } of failed)
+  for (const { Hostname, Error: error, IsExposed, IsUnserved } of failed) {
+    const problem = IsExposed
+      ? "still serves the routes without their new access restrictions"
+      : "has failed to apply the routes, and keeps trying";
     context.terminal.warn(
-      `${escapeLine(`warning: the HTTP proxy on ${Hostname} has failed to apply the routes, and keeps trying: ${error}`)}\n`,
+      `${escapeLine(`${IsExposed || IsUnserved ? "" : "warning: "}the HTTP proxy on ${Hostname} ${problem}: ${error}`)}\n`,
     );
+  }
+  return failed.some(({ IsExposed, IsUnserved }) => IsExposed || IsUnserved) ? 1 : 0;
 }

@@ -36,7 +36,7 @@ function getHint({ Service, Cause }: StackFailure): string {
   if (Cause === "rejected") return "";
   if (Cause === "modified") return `For details, run: skein service history ${name}\n`;
   return Cause === "crash-loop"
-    ? `For the full log, run: skein service logs --all ${name}\nTo wait longer, for example for a slow database, set --timeout.\n`
+    ? `For the full log, run: skein service logs --all ${name}\n`
     : `For details, run: skein service ps --no-trunc ${name}\n`;
 }
 

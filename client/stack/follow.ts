@@ -7,7 +7,7 @@ import { escapeLine } from "../text/escape.ts";
 import { describePending, printFailureCause } from "./failure-report.ts";
 import { describeCanaryPause, describeKept, describeRecovery } from "./recovery.ts";
 import type { RevisionOptions } from "./request.ts";
-import { formatResultTable } from "./result-table.ts";
+import { formatResultTable, type ResultTable } from "./result-table.ts";
 import { checkRoutes } from "./route-checks.ts";
 import { printWarnings } from "./warnings.ts";
 import { RevisionWatcher } from "./watcher.ts";
@@ -63,17 +63,16 @@ export async function followRevision(
     ) || (options.detach === true ? 0 : await checkRoutes(context, subject, names));
   // The services that a request leaves alone have a remark.
   const requested = services.filter(({ Effect, Details }) => Effect === "keep" && Details.length === 0);
-  terminal.print(
-    await formatResult(
-      context,
-      subject,
-      revision,
-      requested.map(({ Name }) => Name),
-    ),
+  const table = await formatResult(
+    context,
+    subject,
+    revision,
+    requested.map(({ Name }) => Name),
   );
+  const tableCode = printResult(context, subject, table);
   if (revision !== undefined) printNextSteps(context, subject, revision);
   if (response.KeptDetails !== undefined) terminal.warn(describeKept(stack, response));
-  return response.IsIncomplete === true ? 1 : exitCode;
+  return response.IsIncomplete === true ? 1 : exitCode || tableCode;
 }
 
 /** Reports a revision that a promotion has resumed, until it has a result. Returns the exit code. */
@@ -89,10 +88,19 @@ export async function followResumedRevision(context: ClientContext, subject: Sub
   const isTimedOut = revision.State === "deploying";
   const names = revision.Services.map(({ Name }) => Name);
   const exitCode = isTimedOut ? 1 : await checkRoutes(context, subject, names);
-  terminal.print(await formatResult(context, subject, revision));
+  const tableCode = printResult(context, subject, await formatResult(context, subject, revision));
   if (isTimedOut) terminal.warn(`not converged after ${getTimeoutMs(options) / 1_000}s\n`);
   printNextSteps(context, subject, revision);
-  return exitCode;
+  return exitCode || tableCode;
+}
+
+/** Prints the table of a revision that has not failed, and returns the exit code that the table implies. */
+function printResult({ terminal }: ClientContext, { options }: Subject, { text, down }: ResultTable): number {
+  terminal.print(text);
+  if (options.detach === true) return 0;
+  for (const name of down.map(escapeLine))
+    terminal.warn(`service ${name} runs no task. For details, run: skein service explain ${name}\n`);
+  return down.length === 0 ? 0 : 1;
 }
 
 function printNextSteps(
@@ -114,7 +122,7 @@ function formatResult(
   { stack, disabled = [] }: Subject,
   revision: StackRevisionDetails | undefined,
   requested: readonly string[] = [],
-): Promise<string> {
+): Promise<ResultTable> {
   const describeOther = (name: string): string => {
     if (revision?.Kind === "rollback") return `not in revision ${revision.RollbackTo}`;
     return disabled.some((key) => name === `${stack}_${key}`) ? "inactive profile" : "not in the file";
@@ -181,12 +189,12 @@ async function reportFailure(
     const { RollbackTo = 0, Kept = [] } = rollback;
     if (rollback.State === "succeeded")
       terminal.warn(`Stack ${stack} was rolled back to revision ${RollbackTo}${escapeLine(formatExceptions(Kept))}\n`);
-    terminal.warn(await formatResult(context, subject, rollback));
+    terminal.warn((await formatResult(context, subject, rollback)).text);
     if (rollback.State !== "succeeded") terminal.warn(describeContinuation(stack, rollback));
     terminal.warn(describeKept(stack, rollback));
     return 1;
   }
-  terminal.warn(await formatResult(context, subject, revision));
+  terminal.warn((await formatResult(context, subject, revision)).text);
   if (State === "failed") terminal.warn(describeKept(stack, revision) + describeRecovery(stack, revision));
   return 1;
 }

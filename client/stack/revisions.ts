@@ -1,4 +1,9 @@
-import type { StackDeployResponse, StackRevisionDetails, StackRevisionSummary } from "../../model/stack/api.ts";
+import type {
+  StackDeployResponse,
+  StackRevisionDetails,
+  StackRevisionSummary,
+  StackStatus,
+} from "../../model/stack/api.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 
@@ -9,6 +14,10 @@ export function getStackPath(stack: string): string {
 /** Returns the stack's history, oldest first. */
 export function listRevisions(api: Api, stack: string): Promise<readonly StackRevisionSummary[]> {
   return api.get(`${getStackPath(stack)}/revisions`);
+}
+
+export function getStackStatus(api: Api, stack: string, revision?: number): Promise<StackStatus> {
+  return api.get(`${getStackPath(stack)}/status`, { revision: revision?.toString() });
 }
 
 export async function findLastRevision(api: Api, stack: string): Promise<StackRevisionDetails | undefined> {

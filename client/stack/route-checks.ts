@@ -12,7 +12,7 @@ import { listStackServices } from "./services.ts";
 
 /**
  * Waits until the proxies have applied the routes of the named services, and loaded their basic authentication secrets.
- * Returns exit code 1 if a route has tasks, but its `forward-auth` service cannot respond.
+ * Returns exit code 1 if a route is served nowhere or with outdated restrictions, or if its `forward-auth` service cannot respond.
  */
 export async function checkRoutes(
   context: ClientContext,
@@ -23,12 +23,9 @@ export async function checkRoutes(
   const ms = getTimeoutMs(options);
   const deployed = new Set(names);
   const services = (await listStackServices(api, stack)).filter(({ Spec }) => deployed.has(Spec.Name));
-  if (services.some(({ Spec }) => hasRouteLabels(Spec.Labels)))
-    await waitForProxies(context, { stack: [stack] }, { quiet: options.quiet, timeoutMs: ms });
-  const service = services
-    .filter(({ Spec }) => Object.keys(Spec.Labels).some((label) => /^skein\.http\.(.+\.)?(forward-)?auth$/.test(label)))
-    .map(({ ID }) => ID);
+  const service = services.filter(({ Spec }) => hasRouteLabels(Spec.Labels)).map(({ ID }) => ID);
   if (service.length === 0) return 0;
+  const proxyCode = await waitForProxies(context, { stack: [stack] }, { quiet: options.quiet, timeoutMs: ms });
   const poll = async (): Promise<Progress<readonly RouteSummary[]>> => {
     const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", {
       filters: encodeFilters([], { service }),
@@ -48,5 +45,10 @@ export async function checkRoutes(
     const message = `service ${ServiceName} is deployed, but ${URLs[0]} responds with status 503: ${AuthProblem}`;
     terminal.warn(`${escapeLine(message)}\n`);
   }
-  return failed.length === 0 ? 0 : 1;
+  const unserved = routes.filter(({ IsUnserved }) => IsUnserved === true);
+  for (const { ServiceName, URLs } of unserved)
+    terminal.warn(
+      `${escapeLine(`service ${ServiceName} is deployed, but no node serves ${URLs[0]}. For details, run: skein route ls`)}\n`,
+    );
+  return failed.length + unserved.length === 0 ? proxyCode : 1;
 }

@@ -302,6 +302,8 @@ export interface ManagerBackend extends ReadBackend {
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
   /** Returns a client for sending queries to the node, or undefined while the node has no session. */
   queryClientOf(node: NodeId): NodeClient | undefined;
+  /** Whether a node's address accepts a TCP connection. */
+  probePort(address: string, port: number): Promise<boolean>;
   /** Opens a byte stream to a channel handler on the node. The signal also destroys the stream. Throws UNAVAILABLE. */
   openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex>;
   /** Generates a join token for this cluster's root CA. */

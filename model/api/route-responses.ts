@@ -23,6 +23,8 @@ export interface RouteSummary {
   readonly DesiredBackends: number;
   readonly Certificates: readonly RouteCertificate[];
   readonly Status: RouteStatus;
+  /** Set if no proxy serves the route. */
+  readonly IsUnserved?: true;
   /** Set while a proxy loads the basic authentication secret. The users of a previous secret stay valid until then. */
   readonly IsLoadingUsers?: boolean;
   /** Set if the route responds with status 503 because its `forward-auth` service cannot respond. Contains the cause. */
@@ -88,8 +90,12 @@ export interface RouteTask {
 export interface PendingProxy {
   readonly NodeID: string;
   readonly Hostname: string;
-  /** Set if the node has tried to apply the routes, and has failed. It keeps trying. */
+  /** Set if the node has tried to apply the routes, and has failed. It keeps trying. Also set if `IsExposed` is. */
   readonly Error?: string;
+  /** Set if the proxy still admits clients that the current routes reject. */
+  readonly IsExposed?: true;
+  /** Set if every proxy has failed. */
+  readonly IsUnserved?: true;
 }
 
 /** The response of `GET /skein/v1/routes/traffic`. */

@@ -28,7 +28,9 @@ export type OperationKind =
   /** A one-off task. */
   | "run"
   /** An unfinished revision of the service's stack. */
-  | "deploy";
+  | "deploy"
+  /** A stop, start or restart of the service's stack. */
+  | "stackAction";
 
 /**
  * Work on a service that takes time. Operations are derived from the stored service, tasks and backup runs. They are
@@ -87,6 +89,7 @@ export function listOperations(view: OperationView, service: Service): readonly 
     ...dataOperations,
     ...(sharesData ? listOneOffTasks(view, service) : []),
     ...listDeploys(view, service),
+    ...listStackActions(view, service),
   ];
 }
 
@@ -96,6 +99,12 @@ function listDeploys(view: OperationView, { spec }: Service): readonly Operation
   if (revision === undefined) return [];
   const name = `the ${revision.kind} of stack ${stack} (revision ${revision.number})`;
   return [{ kind: "deploy", name, ...(revision.state === "paused" && { waitingFor: "a canary needs promotion" }) }];
+}
+
+function listStackActions(view: OperationView, { spec }: Service): readonly Operation[] {
+  const stack = spec.Labels[stackLabel];
+  const action = stack === undefined ? undefined : view.stack(stack)?.action;
+  return action?.state === "running" ? [{ kind: "stackAction", name: `the ${action.kind} of stack ${stack}` }] : [];
 }
 
 /** A one-off task delays only operations on volumes, so it need not be listed for a service without volumes. */

@@ -11,6 +11,8 @@ import type { PreviewOptions } from "./preview.ts";
  *   POST /deploy               StackDeployRequest   -> StackDeployResponse
  *   POST /parts                StackContent         -> StackPartResponse
  *   POST /rollback             StackRollbackRequest -> StackDeployResponse
+ *   POST /stop, /start, /restart                    -> warnings
+ *   GET  /status                                    -> StackStatus
  *   GET  /revisions                                 -> StackRevisionSummary[], oldest first
  *   GET  /revisions/{number}                        -> StackRevisionDetails
  *   GET  /revisions/{number}/specs                  -> StackRevisionSpecs
@@ -228,4 +230,44 @@ export interface ServiceRollbackPreview {
   readonly Warnings: readonly string[];
   /** Always empty, because a rollback needs no confirmation. */
   readonly Confirmations: readonly string[];
+}
+
+export interface StackStatus {
+  /** The rows of the table that ends a deploy, sorted by name. */
+  readonly Services: readonly StackStatusRow[];
+  /** The latest stop, start or restart. */
+  readonly Action?: StackActionStatus;
+}
+
+export interface StackStatusRow extends Pick<StackServiceStatus, "Name" | "Runs"> {
+  /** Such as "1/2" or "1 completed". */
+  readonly Tasks: string;
+  /** `not running`: the service needs a task, and has none. */
+  readonly State:
+    | "running"
+    | "degraded"
+    | "not running"
+    | "stopped"
+    | "scaled to 0"
+    | "no eligible node"
+    | "completed"
+    | "suspended"
+    | "scheduled"
+    | "job";
+  readonly DownNodes: readonly string[];
+}
+
+export interface StackActionStatus {
+  readonly Kind: "stop" | "start" | "restart";
+  readonly State: "running" | "succeeded" | "failed" | "cancelled";
+  readonly StartedAt: string;
+  /** One line for each service that the action has reached. */
+  readonly Steps: readonly string[];
+  /** One line for each service that the action is waiting for. */
+  readonly Progress: readonly string[];
+  /** The services that the action has not reached. */
+  readonly Remaining: readonly string[];
+  readonly Warnings: readonly string[];
+  readonly Error?: string;
+  readonly Failure?: StackFailure;
 }

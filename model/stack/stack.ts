@@ -4,6 +4,7 @@ import type { Caller } from "../cluster/access.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import type { StackAction } from "./action.ts";
 import type {
   StackDeployRequest,
   StackDeployResponse,
@@ -24,6 +25,7 @@ export interface Stack {
   readonly revisions: readonly StackRevision[];
   /** The row of a preview outlives its services and revisions, until its volumes are deleted. */
   readonly preview?: Preview;
+  readonly action?: StackAction;
 }
 
 export interface StackRevision {

@@ -33,6 +33,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/backups/runs  GET /skein/v1/backups/runs/{}
     GET /skein/v1/images
     GET /skein/v1/previews  GET /skein/v1/previews/{}
+    GET /skein/v1/stacks/{}/status
     GET /skein/v1/stacks/{}/revisions  GET /skein/v1/stacks/{}/revisions/{}  GET /skein/v1/stacks/{}/revisions/{}/specs
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
@@ -48,6 +49,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /services/create           POST /services/{}/update        DELETE /services/{}
     POST /skein/v1/previews/{}  POST /skein/v1/previews/{}/restored  DELETE /skein/v1/previews/{}
     POST /skein/v1/stacks/{}/deploy  POST /skein/v1/stacks/{}/parts  POST /skein/v1/stacks/{}/rollback
+    POST /skein/v1/stacks/{}/stop  POST /skein/v1/stacks/{}/start  POST /skein/v1/stacks/{}/restart
     POST /skein/v1/stacks/{}/removal
     POST /networks/create           DELETE /networks/{}
     POST /secrets/create            POST /secrets/{}/update         DELETE /secrets/{}

@@ -66,6 +66,7 @@ export function withSubmit(manager: ManagerBackend, submit: ManagerBackend["subm
     openChannel: (node, request, signal) => manager.openChannel(node, request, signal),
     mintToken: () => manager.mintToken(),
     prepareCa: (config) => manager.prepareCa(config),
+    probePort: (address, port) => manager.probePort(address, port),
     mintUnlockKey: () => manager.mintUnlockKey(),
     logs: (request, signal) => manager.logs(request, signal),
     watch: (signal) => manager.watch(signal),

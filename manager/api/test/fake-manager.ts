@@ -212,6 +212,10 @@ export class FakeManager implements ManagerBackend {
 
   readonly queryClients = new Map<string, NodeClient>();
 
+  async probePort(): Promise<boolean> {
+    return false;
+  }
+
   queryClientOf(node: NodeId): NodeClient | undefined {
     return this.queryClients.get(node);
   }

@@ -81,6 +81,11 @@ const operations = {
     start: (cluster) => deployStack(cluster, "label=tier=1"),
     finish: (cluster) => cluster.wait(1_000).run({ kind: "advanceStack", id: "shop" }),
   },
+  stackAction: {
+    start: (cluster) =>
+      cluster.run({ kind: "startStackAction", id: "shop", action: "start", timeoutMs: 0, isAtOnce: false }),
+    finish: (cluster) => cluster.wait(120_000).run({ kind: "advanceStackAction", id: "shop" }),
+  },
 };
 
 function deployStack(cluster, ...options) {
@@ -175,6 +180,7 @@ function observeDecision(request, operation) {
       cluster.run({ kind: "advanceStack", id: "shop" });
       return ["deploying", "succeeded"].includes(cluster.state.stack("shop")?.revisions[1].state);
     }
+    if (operation === "stackAction") return cluster.state.stack("shop")?.action?.state === "running";
     const service = cluster.state.service(cluster.id);
     if (service === undefined) return [...cluster.state.unfinishedBackupRuns()].length > 0;
     const isSameUpdate = usesData(operation) || service.specVersion === specVersion;

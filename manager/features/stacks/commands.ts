@@ -10,6 +10,7 @@ import { withPreviews } from "../../authz/rbac/previews.ts";
 import { authorizeNewReferences } from "../../authz/rbac/service-spec.ts";
 import { done } from "../../control/check.ts";
 import type { AuditRule, CommandTable } from "../../control/commands/definition.ts";
+import { putAction } from "./actions/run.ts";
 import { deployRoutes, requireStackAccess, rollbackRoute } from "./api/deploy-routes.ts";
 import { storeSpecs } from "./control/admit.ts";
 import { advance, endRevision } from "./control/advance.ts";
@@ -110,6 +111,8 @@ export const commands: CommandTable<StackCommand> = {
     apply: (draft, { id }, { now }) => {
       const revision = findUnfinishedRevision(draft.stack(id));
       if (revision !== undefined) putRevision(draft, id, { ...revision, stepAt: now });
+      const action = draft.stack(id)?.action;
+      if (action?.state === "running") putAction(draft, id, { ...action, stepAt: now });
       return done;
     },
   },

@@ -59,7 +59,7 @@ interface Target {
 type CheckedTarget = Target & { readonly health: Health };
 
 const defaultTimeoutMs = 600_000;
-/** How long the parts of an abandoned first revision are kept. */
+/** How long the parts of an abandoned first revision are kept, and the result of an action on a stack without a history. */
 const stagingMs = 600_000;
 /** Longer than the planner watches a completed update for crashes. */
 const lateFailureMs = 600_000;
@@ -70,8 +70,9 @@ export function decide(stack: Stack, input: DecisionInput & { readonly view: Ind
   const { view, now } = input;
   const last = stack.revisions.at(-1);
   if (last === undefined) {
-    if (stack.preview !== undefined) return idle;
-    const wakeAt = getDeletionTime(view.cluster(), stack.meta.createdAt + stagingMs, stack.meta.createdAt);
+    if (stack.preview !== undefined || stack.action?.state === "running") return idle;
+    const usedAt = Math.max(stack.meta.createdAt, stack.action?.stepAt ?? 0);
+    const wakeAt = getDeletionTime(view.cluster(), usedAt + stagingMs, usedAt);
     return now < wakeAt ? { kind: "wait", wakeAt } : { kind: "forget" };
   }
   const deploy = getDeploy(view, stack.id, last);

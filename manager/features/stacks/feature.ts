@@ -7,6 +7,7 @@ export const stacks: Feature = {
   loadManager: () => import("./manager.ts"),
   findNotices: findFailureNotices,
   createRoutes: () => [
+    createRoute("status", "getStatus"),
     createRoute("revisions", "listRevisions"),
     createRoute("revisions/:number", "inspectRevision"),
     createRoute("revisions/:number/specs", "listSpecs"),
@@ -21,7 +22,10 @@ export const stacks: Feature = {
 };
 
 /** Loads the handler on first use, because a worker never runs it. */
-function createRoute(path: string, handler: "listRevisions" | "inspectRevision" | "listSpecs"): ClusterRoute {
+function createRoute(
+  path: string,
+  handler: "getStatus" | "listRevisions" | "inspectRevision" | "listSpecs",
+): ClusterRoute {
   return {
     method: "GET",
     path: `/skein/v1/stacks/:id/${path}`,

@@ -54,6 +54,15 @@ export function describeOtherServices(deploy: Deploy, view: View): NonNullable<S
   });
 }
 
+/** Returns a function that lists the revisions that a service runs. */
+export function createRunsReader(
+  view: View,
+  deploy: Deploy | undefined,
+): (service: ConfiguredService) => readonly number[] {
+  const findRevision = deploy && createRevisionFinder(view, deploy);
+  return (service) => (findRevision === undefined ? [] : describeTasks(view, service, findRevision).Runs);
+}
+
 type RevisionFinder = (spec: ServiceSpec | undefined) => number;
 
 function describeTasks(

@@ -5,6 +5,7 @@ import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { asId, idFromBytes, type NodeId, type ServiceId } from "../../../base/id.ts";
 import { watchClockJumps } from "../../../base/io/clock-jump.ts";
 import { createLoadMeter } from "../../../base/io/load.ts";
+import { probePort } from "../../../base/io/probe-port.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
@@ -334,6 +335,10 @@ export class Leader implements ManagerBackend {
 
   #createJoinToken(root: string): string {
     return createJoinToken(root, this.#options.random.bytes(secretBytes));
+  }
+
+  probePort(address: string, port: number): Promise<boolean> {
+    return probePort(address, port);
   }
 
   mintUnlockKey(): string {

@@ -26,6 +26,7 @@ export function generateStackOperations(random: Random): readonly string[] {
     [6, deploy],
     [3, () => `stack ${user()} rollback ${pick("", `${1 + random.below(version + 1)}`)}`.trim()],
     [8, progress],
+    [2, () => `stack ${user()} ${pick("stop", "start", "start", "restart")}`],
     [3, () => `busy ${random.below(1_000_000)}`],
     [1, () => `fault ${random.below(1_000_000)}`],
     [2, () => `${user()} update ${service()} ${pick("replicas=3", `image=manual:${random.below(1_000_000)}`)}`],

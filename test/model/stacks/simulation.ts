@@ -2,8 +2,10 @@ import { SkeinError } from "../../../base/error.ts";
 import { deployer, StackClient, type StackFile } from "../../../manager/features/stacks/test/client.ts";
 import type { State } from "../../../manager/store/state.ts";
 import type { Change } from "../../../model/cluster/view.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
 import { getRequestedService, isReplica, listActiveSpecs } from "../../../model/release/hold.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
+import type { StackActionKind } from "../../../model/stack/action.ts";
 import type { StackDeployResponse } from "../../../model/stack/api.ts";
 import { findUnfinishedRevision, getPlanId, type StackRevision } from "../../../model/stack/stack.ts";
 import { isRunning, type Task } from "../../../model/task/task.ts";
@@ -59,6 +61,7 @@ class StackSimulation {
     const [subject, user = "", verb, version = "", ...flags] = line.split(" ");
     if (subject !== "stack") return await this.cluster.take(line);
     const client = new StackClient(this.cluster.world, user === "ci" ? deployer : undefined);
+    if (verb === "stop" || verb === "start" || verb === "restart") return this.#act(verb, user);
     if (verb === "rollback") {
       await this.#request(async (DryRun) => {
         const response = await client.rollBack({ DryRun, ...(version !== "" && { To: Number(version) }) });
@@ -87,9 +90,21 @@ class StackSimulation {
       this.#expected.set(number, new Map(names.map((name) => [name, [`app:${version} ${version}`]])));
   }
 
+  #act(action: StackActionKind, user: string): void {
+    const command = { kind: "startStackAction", id: "shop", action, timeoutMs: 0, isAtOnce: false } as const;
+    this.cluster.world.turn([{ ...command, ...(user === "ci" && { by: deployer.name, caller: deployer }) }]);
+  }
+
   /** Checks that the last revision ends, and that the last success can be restored. */
   async finish(): Promise<void> {
     await this.#settle();
+    this.#act("start", "admin");
+    await this.#settle();
+    const { state, step = 0, groups = [] } = this.#state.stack("shop")?.action ?? {};
+    assertInvariant(
+      state !== "running" || step === groups.length || this.#successes.size === 0,
+      `the start stays at step ${step}`,
+    );
     if (this.#successes.size === 0) return;
     const To = Math.max(...this.#successes);
     const { Unchanged } = await new StackClient(this.cluster.world).rollBack({ To });
@@ -143,6 +158,7 @@ class StackSimulation {
       if (table === "task" && row?.role.kind === "release" && row.desiredState === "complete") this.#checkRelease(row);
       if (table !== "stack") continue;
       if (row === undefined) this.#successes.clear();
+      if (row?.action !== undefined) this.#reached.add(`${row.action.kind} ${row.action.state}`);
       const revisions = row?.revisions ?? [];
       assertInvariant(revisions.length <= 10, "the history is not bounded");
       assertInvariant(
@@ -200,6 +216,7 @@ class StackSimulation {
     assertInvariant(this.#expected.has(number), `revision ${number} was never requested`);
     for (const [name, versions] of this.#expected.get(number) ?? []) {
       const service = this.#state.serviceByName(name);
+      if (service !== undefined && isStopped(service.spec)) continue;
       const tasks = service ? this.#state.tasksOfService(service.id).filter(isRunning).filter(isReplica) : [];
       assertInvariant(
         tasks.length > 0 &&

@@ -17,6 +17,8 @@ const situations = [
   "deploy superseded",
   "rollback succeeded",
   "atomic rollback",
+  "stop succeeded",
+  "start succeeded",
   "rollback with kept settings",
   "status 403",
 ];

@@ -104,6 +104,7 @@ export function summarizeRoutes(
             problems.length + staleProblems.length > 0 ||
             portProblems.some(({ isOverdue, wasOpen }) => isOverdue === true || wasOpen === true),
         }),
+        ...(!isServed && { IsUnserved: true }),
         ...(isLoadingUsers && { IsLoadingUsers: true }),
         ...(authProblem !== undefined && { AuthProblem: authProblem }),
         ...(protectedNames !== undefined && { ProtectedServices: [...protectedNames].sort() }),

@@ -2,24 +2,31 @@ import { badRequest, SkeinError } from "../../../../base/error.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
-import type { StackRevisionDetails, StackRevisionSpecs, StackRevisionSummary } from "../../../../model/stack/api.ts";
+import type {
+  StackRevisionDetails,
+  StackRevisionSpecs,
+  StackRevisionSummary,
+  StackStatus,
+} from "../../../../model/stack/api.ts";
 import type { ComponentPort, ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { getIdParameter } from "../../../api/command-route.ts";
 import { buildResponse, formatOptionalRfc3339, formatRfc3339 } from "../../../api/convert/meta.ts";
+import { listVisibleServices } from "../../../api/rows.ts";
 import { createNameRedactor } from "../../../authz/rbac/redact-names.ts";
 import { redactSpec } from "../../../authz/rbac/redact-values.ts";
 import { getVisibleAuthor } from "../../../authz/rbac/visible-view.ts";
 import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import { findDefaultTarget } from "../control/rollback-target.ts";
 import { decideStep } from "../decide.ts";
-import { type Deploy, findOrigin, getSpec, listDeploys, listRecordedServices } from "../history.ts";
+import { type Deploy, findOrigin, findStackService, getSpec, listDeploys, listRecordedServices } from "../history.ts";
 import { listKeptServices } from "../kept-services.ts";
 import { findRecovery } from "../recovery.ts";
 import { listRunningServices } from "../running-revisions.ts";
-import { describeOtherServices, describeServices } from "../service-status.ts";
+import { createRunsReader, describeOtherServices, describeServices } from "../service-status.ts";
+import { describeAction, describeRow } from "../stack-status.ts";
 
-export const historyHandlers = { listRevisions, inspectRevision, listSpecs };
+export const historyHandlers = { getStatus, listRevisions, inspectRevision, listSpecs };
 
 interface History {
   readonly view: View;
@@ -58,6 +65,26 @@ function listRevisions(manager: ManagerBackend, call: Call): ApiResponse {
     200,
     history.deploys.map((deploy) => summarize(deploy, history)),
   );
+}
+
+/** `revision` decides which of several revisions with the same spec a service is listed under. */
+function getStatus(manager: ManagerBackend, call: Call): ApiResponse {
+  const [{ view, deploys, redact }, stack] = [readHistory(manager, call), getIdParameter(call)];
+  const deploy = deploys.find(({ revision }) => `${revision.number}` === call.query.get("revision")) ?? deploys.at(-1);
+  const listRuns = createRunsReader(view, deploy);
+  const Services = listVisibleServices(manager.view())
+    .flatMap(({ spec }) => findStackService(view, stack, spec.Name) ?? [])
+    .map((service) => ({ ...describeRow(view, service), Runs: listRuns(service) }))
+    .sort((left, right) => (left.Name < right.Name ? -1 : 1));
+  const stored = manager.view().stack(stack)?.action;
+  const action = stored && describeAction(view, stack, stored, manager.now());
+  const Action = action && {
+    ...action,
+    Progress: action.Progress.map(redact),
+    Warnings: action.Warnings.map(redact),
+    ...(action.Error !== undefined && { Error: redact(action.Error) }),
+  };
+  return json(200, { Services, ...(Action && { Action }) } satisfies StackStatus);
 }
 
 function requireDeploy({ deploys }: History, call: Call): Deploy {

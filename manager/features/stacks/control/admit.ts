@@ -13,6 +13,7 @@ import {
 import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { countJsonBytes, EntrySize } from "../../../store/entry-size.ts";
+import { cancelAction } from "../actions/run.ts";
 import { type Baseline, findBaseline } from "../baseline.ts";
 import {
   type Deploy,
@@ -240,6 +241,7 @@ function storeRevision(draft: Draft, candidate: Candidate, actor: Actor): StackD
     baseline: { record },
   } = candidate;
   const number = (draft.stack(stack)?.revisions.at(-1)?.number ?? 0) + (imported === undefined ? 1 : 2);
+  cancelAction(draft, stack, `revision ${number} has taken over`);
   const deploys = listDeploys(draft, stack);
   const target = deploys.find(({ revision }) => revision.number === rollbackTo);
   const unfinished = findUnfinishedRevision(draft.stack(stack));

@@ -6,6 +6,7 @@ import { normalizeTag, resolveStoredTag } from "../../../../model/image/lookup.t
 import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
+import { cancelAction } from "../actions/run.ts";
 import { listDeploys, listServices } from "../history.ts";
 import { checkAdmission } from "./admit.ts";
 import { advance } from "./advance.ts";
@@ -85,6 +86,7 @@ function* checkDeploy(draft: Draft, request: DeployRequest, actor: Actor): Retur
 export function cancelUnfinishedRevisions(draft: Draft, now: Instant): void {
   const error = "the cluster was recovered from a state that may be outdated: deploy the stack again";
   for (const stack of [...draft.all("stack")]) {
+    cancelAction(draft, stack.id, "the cluster was recovered from a state that may be outdated");
     const revision = findUnfinishedRevision(stack);
     if (revision !== undefined)
       putRevision(draft, stack.id, { ...revision, state: "cancelled", finishedAt: now, error });

@@ -8,6 +8,7 @@ import { findUnfinishedRevision, type Stack } from "../../../../model/stack/stac
 import type { Task } from "../../../../model/task/task.ts";
 import { type Controller, createFailingJob, type Job, type LeaderPort } from "../../../io/controller/controller.ts";
 import { evaluateHealth, type Health } from "../../../plan/rollout/health.ts";
+import { decideAction } from "../actions/decide.ts";
 import { decide } from "../decide.ts";
 
 const clockJumpMs = 5_000;
@@ -41,8 +42,8 @@ export function createStackController(port: LeaderPort): Controller {
   const detectInterruption = (now: number): void => {
     const offset = now - port.clock.monotonic();
     if (Math.abs(offset - clockOffset) > clockJumpMs)
-      for (const { id, revisions } of port.view().all("stack"))
-        if (revisions.at(-1)?.state === "deploying") interrupted.add(id);
+      for (const { id, revisions, action } of port.view().all("stack"))
+        if (revisions.at(-1)?.state === "deploying" || action?.state === "running") interrupted.add(id);
     clockOffset = offset;
   };
   const restartTimeout = async (id: string, signal: AbortSignal): Promise<void> => {
@@ -55,7 +56,8 @@ export function createStackController(port: LeaderPort): Controller {
     watches: (change, before) => {
       if (change.table === "stack" || change.table === "service" || change.table === "node") return true;
       const stack = findTaskOwner(change, before)?.spec.Labels[stackLabel];
-      return stack !== undefined && findUnfinishedRevision(port.view().stack(stack)) !== undefined;
+      const row = stack === undefined ? undefined : port.view().stack(stack);
+      return findUnfinishedRevision(row) !== undefined || row?.action?.state === "running";
     },
     plan: ({ view }) => {
       const [jobs, now]: [Job[], number] = [[], port.getPlanningTime()];
@@ -65,9 +67,19 @@ export function createStackController(port: LeaderPort): Controller {
         const job = { key: stack.id, failure: "failed to update a stack; retrying", logFields: { stack: stack.id } };
         try {
           const decision = decide(stack, { view, now, getHealth });
+          const { id, action } = stack;
+          const step =
+            action?.state === "running"
+              ? decideAction(view, id, action, now)
+              : ({ kind: "wait", wakeAt: never } as const);
           if (interrupted.has(stack.id)) jobs.push({ ...job, run: (signal) => restartTimeout(stack.id, signal) });
-          else if (decision.kind === "wait") wakeAt = Math.min(wakeAt, decision.wakeAt);
-          else jobs.push({ ...job, run: (signal) => advance(port, stack, signal) });
+          else if (decision.kind !== "wait") jobs.push({ ...job, run: (signal) => advance(port, stack, signal) });
+          else if (step.kind !== "wait")
+            jobs.push({
+              ...job,
+              run: async (signal) => void (await port.submit({ kind: "advanceStackAction", id }, signal)),
+            });
+          else wakeAt = Math.min(wakeAt, decision.wakeAt, step.wakeAt);
         } catch (error) {
           jobs.push(createFailingJob(job, error));
         }
