@@ -158,6 +158,10 @@ const requests = {
       return cluster.settle().hasTask("db:3", false);
     };
   },
+  stackAction(cluster) {
+    cluster.run({ kind: "startStackAction", id: "shop", action: "stop", timeoutMs: 0, isAtOnce: false });
+    return () => cluster.service.spec.Labels["skein.stopped"] === "true";
+  },
 };
 
 /** A canary cannot be combined with local volumes, and the other operations need such volumes. */
@@ -180,7 +184,10 @@ function observeDecision(request, operation) {
       cluster.run({ kind: "advanceStack", id: "shop" });
       return ["deploying", "succeeded"].includes(cluster.state.stack("shop")?.revisions[1].state);
     }
-    if (operation === "stackAction") return cluster.state.stack("shop")?.action?.state === "running";
+    if (operation === "stackAction") {
+      const { kind, state } = cluster.state.stack("shop")?.action ?? {};
+      return kind === "start" && state === "running";
+    }
     const service = cluster.state.service(cluster.id);
     if (service === undefined) return [...cluster.state.unfinishedBackupRuns()].length > 0;
     const isSameUpdate = usesData(operation) || service.specVersion === specVersion;

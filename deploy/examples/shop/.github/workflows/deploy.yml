@@ -44,7 +44,7 @@ jobs:
           DB_PASSWORD: ${{ secrets.DB_PASSWORD }}
           SHOP_HOST: ${{ vars.SHOP_HOST }}
           SHOP_TLS: ${{ vars.SHOP_TLS }}
-        run: skein stack deploy --atomic --message "$GITHUB_SHA"
+        run: skein stack deploy --message "$GITHUB_SHA"
 
   # docs/guides/previews.md#preview-every-pull-request lists the grant and the secret.
   preview:
