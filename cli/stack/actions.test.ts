@@ -188,7 +188,7 @@ test("starts the remaining services after `stack start` is interrupted while a d
   completeJob();
   await run("stack", "stop", "-d", "shop");
   cluster.pauseTasks();
-  const options = { host: cluster.host, directory, interruptAt: "shop_db: 0/1" };
+  const options = { host: cluster.host, directory, interruptAt: "Starting service shop_db" };
   const { exitCode, stderr } = await skein(["stack", "start", "shop"], options);
   expect([exitCode, stderr]).toEqual([130, expect.stringContaining("The start continues in the background.")]);
   cluster.runTasks();

@@ -1,3 +1,4 @@
+import { joinCommand } from "../../manager/plan/scenario/leader.ts";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -225,6 +226,10 @@ describe("the exit code of a deploy with a route", () => {
     "with a disconnected node whose proxy responds (%s) and the allow list %s is %i",
     async (responds, allow, exitCode) => {
       await deployRoute("10.0.0.0/8");
+      cluster.world.mustRun(joinCommand("w1", "worker"));
+      const description = cluster.world.state.node(asId("m1"))?.description;
+      for (const state of ["ready", "down"] as const)
+        cluster.world.observe({ kind: "nodeStatus", nodeId: asId("w1"), state, message: "", description });
       const probe = vi.spyOn(FakeManager.prototype, "probePort").mockResolvedValue(responds);
       const outcome = await deployRoute(allow);
       probe.mockRestore();

@@ -53,7 +53,7 @@ export const overlap: Readonly<Record<RequestKind, Readonly<Record<OperationKind
   refresh:         { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "wait",   backup: "run",    restore: "wait",   run: "run",    deploy: "run",    stackAction: "run" },
   run:             { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "run",    deploy: "run",    stackAction: "run" },
   deploy:          { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel", stackAction: "cancel" },
-  stackAction:     { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "run",    backup: "run",    restore: "run",    run: "run",    deploy: "run",    stackAction: "cancel" },
+  stackAction:     { update: "run",    release: "cancel", canary: "run",    pausedUpdate: "run",    move: "run",    backup: "run",    restore: "run",    run: "run",    deploy: "run",    stackAction: "cancel" },
 };
 
 export interface Request {

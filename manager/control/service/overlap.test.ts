@@ -84,7 +84,7 @@ const operations = {
   stackAction: {
     start: (cluster) =>
       cluster.run({ kind: "startStackAction", id: "shop", action: "start", timeoutMs: 0, isAtOnce: false }),
-    finish: (cluster) => cluster.wait(120_000).run({ kind: "advanceStackAction", id: "shop" }),
+    finish: (cluster) => cluster.wait(120_000).run({ kind: "advanceStack", id: "shop" }),
   },
 };
 
@@ -270,7 +270,7 @@ test("reports which operation an update waits for, and how to cancel that operat
 
 test("the manual shows the same table", () => {
   const page = readFileSync(new URL("../../../docs/reference/services.md", import.meta.url), "utf8");
-  const rows = page.split("\n").filter((line) => /^\|[^|]+(\| (run|wait|cancel|reject) +){9}\|$/.test(line));
+  const rows = page.split("\n").filter((line) => /^\|[^|]+(\| (run|wait|cancel|reject) +){10}\|$/.test(line));
   const decisions = rows.map((line) =>
     line
       .split("|")

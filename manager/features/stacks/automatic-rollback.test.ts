@@ -155,6 +155,10 @@ describe("the state before the deploy", () => {
     await cluster.wait(2);
     await failAtomically({ cron: "", web: "image=web:bad" });
     expect(cluster.runningImages).toEqual(["web:1"]);
+    cluster.world.mustRun({ kind: "stopService", id: cluster.getService("cron").id, stopped: false });
+    await cluster.wait(10);
+    await failAtomically({ cron: "", web: "image=web:bad" });
+    expect(cluster.runningImages, "after a start").toEqual(["cron:1", "web:1"]);
   });
 
   test("includes the working services of an earlier failed deploy, but not its broken service", async () => {

@@ -10,7 +10,7 @@ import { withPreviews } from "../../authz/rbac/previews.ts";
 import { authorizeNewReferences } from "../../authz/rbac/service-spec.ts";
 import { done } from "../../control/check.ts";
 import type { AuditRule, CommandTable } from "../../control/commands/definition.ts";
-import { putAction } from "./actions/run.ts";
+import { advanceAction, putAction } from "./actions/run.ts";
 import { deployRoutes, requireStackAccess, rollbackRoute } from "./api/deploy-routes.ts";
 import { storeSpecs } from "./control/admit.ts";
 import { advance, endRevision } from "./control/advance.ts";
@@ -28,7 +28,7 @@ type StackCommand =
   | { readonly kind: "findStackRequest"; readonly id: string; readonly requestKey: string }
   /** Stores the `unstoredSpecs` of a checked request. No service uses a spec until a revision refers to the spec. */
   | { readonly kind: "storeStackSpecs"; readonly id: string; readonly specs: readonly StackSpec[] }
-  /** Takes the steps that are due, with the permissions of the revision's author. */
+  /** Takes the steps that are due, with the permissions of the author of the revision or action. */
   | { readonly kind: "advanceStack"; readonly id: string }
   /** Sent by the controller after a leader change or a clock jump, so that such time does not count as waiting. */
   | { readonly kind: "restartStackTimeout"; readonly id: string }
@@ -102,7 +102,10 @@ export const commands: CommandTable<StackCommand> = {
     audit: "none",
     isCompound: true,
     *apply(draft, { id }, context) {
-      return { warnings: [], hasMore: yield* advance(draft, id, context) };
+      const hasMore = yield* advance(draft, id, context);
+      // The tasks say nothing about a write that the planner has not seen.
+      if (!draft.changes().some(({ table }) => table === "service")) yield* advanceAction(draft, id, context);
+      return { warnings: [], hasMore };
     },
   },
   restartStackTimeout: {

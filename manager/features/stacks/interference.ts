@@ -20,7 +20,7 @@ export function checkWrittenService(view: View, entry: PlannedService, service: 
     findUpdateFailure(service) ?? {
       kind: "failed",
       cause: rollback.stage === "release" ? "release" : "update",
-      message: `the update failed and was rolled back: ${describeUpdateFailure(service.updateStatus?.message ?? rollback.cause, rollback)}`,
+      message: `the update failed and was rolled back: ${describeUpdateFailure(service.updateStatus?.message.replace(/^(rollback completed: )?(update rolled back: )?/, "") ?? rollback.cause, rollback)}`,
       taskId: rollback.taskId ?? service.updateStatus?.failedHold?.releaseTaskId,
     }
   );

@@ -6,7 +6,7 @@ import { listLabeledRoutes, listWeakenedUrls } from "../../../../model/http/serv
 import { getHostname } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import { proxyUpdateQuery } from "../../../../model/parse/node-queries.ts";
-import { listRevisions } from "../../../../model/service/revision.ts";
+import { getCurrentRevision, listRevisions } from "../../../../model/service/revision.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { getRoutes } from "../../../store/routes.ts";
@@ -42,7 +42,7 @@ export async function listPendingProxies(
     const since = (node.status.downSince ?? manager.now()) - detectionMs;
     const isExposed =
       node.description?.proxy?.error === undefined &&
-      services.some((service) => wasLessRestricted(service, since)) &&
+      services.some((service) => wasLessRestricted(service, reply ? Math.min(since, getCurrentRevision(service).at - 1) : since)) &&
       (reply !== undefined || (await isResponding(manager, node)));
     if (reply?.error === undefined && !isExposed) return [];
     const error =

@@ -21,8 +21,7 @@ type ActionCommand =
       readonly timeoutMs: number;
       /** Ignores the dependencies, so that a node that is down delays nothing. */
       readonly isAtOnce: boolean;
-    }
-  | { readonly kind: "advanceStackAction"; readonly id: string };
+    };
 
 declare module "../../../../model/cluster/command.ts" {
   interface CommandTypes {
@@ -65,15 +64,6 @@ export const actionCommands: CommandTable<ActionCommand> = {
         author,
         warnings: [],
       });
-      yield* advanceAction(draft, id, context);
-      return done;
-    },
-  },
-  advanceStackAction: {
-    access: "admin",
-    audit: "none",
-    isCompound: true,
-    *apply(draft, { id }, context) {
       yield* advanceAction(draft, id, context);
       return done;
     },

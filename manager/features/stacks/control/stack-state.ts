@@ -4,7 +4,7 @@ import { invalid, precondition } from "../../../../base/error.ts";
 import type { Labels } from "../../../../model/cluster/meta.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { parseAutoscale, withReplicas } from "../../../../model/labels/features/autoscaling.ts";
-import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
+import { getStopCause, isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { isHeld } from "../../../../model/release/hold.ts";
 import type { keepSettings } from "../../../../model/service/kept-settings.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
@@ -104,7 +104,12 @@ export class StackState {
 
   findServedSpec(name: string): ServiceSpec | undefined {
     const service = this.services.get(name);
-    return service && toRecordedSpec(this.#view, getServedSpec(service));
+    return service && this.#record(service, getServedSpec(service));
+  }
+
+  /** A user's stop is not part of a version. The step that restores the service leaves it stopped. */
+  #record(service: ConfiguredService, spec: ServiceSpec): ServiceSpec {
+    return toRecordedSpec(this.#view, (getStopCause(service) ?? "spec") === "spec" ? spec : withStoppedLabel(spec, false));
   }
 
   /** After a failed rollback, `--keep` selects the version from before that rollback. */
@@ -131,7 +136,7 @@ export class StackState {
     const isSuspect =
       this.#last.revision.failure?.Service === name || (working === undefined && !hasSucceeded(this.#last));
     if (isSuspect && !hasLiveReplica(this.#view, service, now)) return working;
-    return toRecordedSpec(this.#view, findDataSpec(this.#view, service, now));
+    return this.#record(service, findDataSpec(this.#view, service, now));
   }
 
   describe(name: string, data: ServiceSpec | undefined): Parameters<typeof keepSettings>[2] {
@@ -162,7 +167,8 @@ export class StackState {
       last.revision.kind === "deploy" && findPrevious(last, this.#deploys)?.revision === this.#target.revision;
     const before = isUndo ? entry?.before : undefined;
     // A user who asks for a rollback wants the older version to run.
-    const base = isAutomatic === true && before?.state === "stopped" ? withStoppedLabel(spec, true) : spec;
+    const stops = before === undefined || isJob(spec) ? isStopped(spec) : before.state === "stopped" && (isAutomatic === true || isStopped(spec));
+    const base = stops === isStopped(spec) ? spec : withStoppedLabel(spec, stops);
     if (entry === undefined || current === undefined || recorded === undefined || parseAutoscale(spec) !== undefined)
       return { spec: base, details: [] };
     const isPending = entry.before !== undefined && !this.#written.has(Name);
