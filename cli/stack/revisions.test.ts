@@ -1,4 +1,3 @@
-import { joinCommand } from "../../manager/plan/scenario/leader.ts";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { precondition } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
+import { joinCommand } from "../../manager/plan/scenario/leader.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 

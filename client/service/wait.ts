@@ -14,13 +14,6 @@ export interface ServiceWaitOptions {
   readonly quiet?: boolean | undefined;
   /** The timeout in nanoseconds. 0 disables the timeout. */
   readonly timeout?: number | undefined;
-  /**
-   * If true, skips the monitor period. A deploy sets this option while it waits for dependencies, because all of the
-   * stack's services are monitored at the end of the deploy.
-   */
-  readonly skipsMonitor?: boolean;
-  /** Replaces the default hint if the command has further steps, which an interruption cancels. */
-  readonly interruptHint?: string;
 }
 
 /**
@@ -42,10 +35,9 @@ export async function waitForServices(
   if (states.includes("crash-loop")) return reportCrashLoops(context, { views, states });
   if (outage !== undefined || states.some((state) => state !== "converged"))
     return reportTimeout(context, { views, states, outage }, getTimeoutMs(options));
-  if (options.skipsMonitor === true) return 0;
   const service = views.flatMap(({ name, hasRoutes }) => (hasRoutes ? [name] : []));
-  if (service.length > 0)
-    await waitForProxies(context, { service }, { quiet: options.quiet, timeoutMs: getTimeoutMs(options) });
+  const proxyOptions = { quiet: options.quiet, timeoutMs: getTimeoutMs(options) };
+  if (service.length > 0 && (await waitForProxies(context, { service }, proxyOptions)) !== 0) return 1;
   printTaskWarnings(context, views);
   const minorities = views.filter((_, index) => targets[index]?.hasLostMajority === true);
   for (const { name } of minorities)
@@ -98,9 +90,7 @@ function watchServices(
   return waitFor(context, poll, {
     quiet: options.quiet,
     timeout: timeoutMs > 0 ? { ms: timeoutMs, onExpiry: () => last } : undefined,
-    interruptHint:
-      options.interruptHint ??
-      "The operation continues in the background. To check its progress, run: skein service ls",
+    interruptHint: "The operation continues in the background. To check its progress, run: skein service ls",
   });
 }
 
@@ -113,8 +103,8 @@ interface PollResult {
 }
 
 /** An explicit timeout means that the user is prepared to wait that long for a crashing service. */
-function toWaitState({ Outcome }: Rollout, { timeout, skipsMonitor }: ServiceWaitOptions): Rollout["Outcome"] {
-  if (Outcome === "held" || (Outcome === "monitoring" && skipsMonitor === true)) return "converged";
+function toWaitState({ Outcome }: Rollout, { timeout }: ServiceWaitOptions): Rollout["Outcome"] {
+  if (Outcome === "held") return "converged";
   return Outcome === "crash-loop" && timeout !== undefined ? "starting" : Outcome;
 }
 

@@ -42,7 +42,9 @@ export async function listPendingProxies(
     const since = (node.status.downSince ?? manager.now()) - detectionMs;
     const isExposed =
       node.description?.proxy?.error === undefined &&
-      services.some((service) => wasLessRestricted(service, reply ? Math.min(since, getCurrentRevision(service).at - 1) : since)) &&
+      services.some((service) =>
+        wasLessRestricted(service, reply ? Math.min(since, getCurrentRevision(service).at - 1) : since),
+      ) &&
       (reply !== undefined || (await isResponding(manager, node)));
     if (reply?.error === undefined && !isExposed) return [];
     const error =

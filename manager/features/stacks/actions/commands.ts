@@ -14,14 +14,14 @@ import { advanceAction, putAction } from "./run.ts";
 
 type ActionCommand =
   /** Replaces the stack's running action. */
-  | {
-      readonly kind: "startStackAction";
-      readonly id: string;
-      readonly action: StackActionKind;
-      readonly timeoutMs: number;
-      /** Ignores the dependencies, so that a node that is down delays nothing. */
-      readonly isAtOnce: boolean;
-    };
+  {
+    readonly kind: "startStackAction";
+    readonly id: string;
+    readonly action: StackActionKind;
+    readonly timeoutMs: number;
+    /** Ignores the dependencies, so that a node that is down delays nothing. */
+    readonly isAtOnce: boolean;
+  };
 
 declare module "../../../../model/cluster/command.ts" {
   interface CommandTypes {

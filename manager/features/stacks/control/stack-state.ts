@@ -109,7 +109,10 @@ export class StackState {
 
   /** A user's stop is not part of a version. The step that restores the service leaves it stopped. */
   #record(service: ConfiguredService, spec: ServiceSpec): ServiceSpec {
-    return toRecordedSpec(this.#view, (getStopCause(service) ?? "spec") === "spec" ? spec : withStoppedLabel(spec, false));
+    return toRecordedSpec(
+      this.#view,
+      (getStopCause(service) ?? "spec") === "spec" ? spec : withStoppedLabel(spec, false),
+    );
   }
 
   /** After a failed rollback, `--keep` selects the version from before that rollback. */
@@ -167,7 +170,10 @@ export class StackState {
       last.revision.kind === "deploy" && findPrevious(last, this.#deploys)?.revision === this.#target.revision;
     const before = isUndo ? entry?.before : undefined;
     // A user who asks for a rollback wants the older version to run.
-    const stops = before === undefined || isJob(spec) ? isStopped(spec) : before.state === "stopped" && (isAutomatic === true || isStopped(spec));
+    const stops =
+      before === undefined || isJob(spec)
+        ? isStopped(spec)
+        : before.state === "stopped" && (isAutomatic === true || isStopped(spec));
     const base = stops === isStopped(spec) ? spec : withStoppedLabel(spec, stops);
     if (entry === undefined || current === undefined || recorded === undefined || parseAutoscale(spec) !== undefined)
       return { spec: base, details: [] };

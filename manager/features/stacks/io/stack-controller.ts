@@ -73,7 +73,8 @@ export function createStackController(port: LeaderPort): Controller {
               ? decideAction(view, id, action, now)
               : ({ kind: "wait", wakeAt: never } as const);
           if (interrupted.has(stack.id)) jobs.push({ ...job, run: (signal) => restartTimeout(stack.id, signal) });
-          else if (decision.kind !== "wait" || step.kind !== "wait") jobs.push({ ...job, run: (signal) => advance(port, stack, signal) });
+          else if (decision.kind !== "wait" || step.kind !== "wait")
+            jobs.push({ ...job, run: (signal) => advance(port, stack, signal) });
           else wakeAt = Math.min(wakeAt, decision.wakeAt, step.wakeAt);
         } catch (error) {
           jobs.push(createFailingJob(job, error));
