@@ -80,6 +80,11 @@ describe.runIf(hasMountNamespaces)("a move to a host path", () => {
     expect([read(path), read(`${root}/volumes/${from}r/_data`)]).toEqual(["old", "new"]);
   });
 
+  test("fails while a container uses a directory inside the path", async () => {
+    host.engine.foreignContainers = [{ name: "other", mounts: [{ source: `${path}/logs` }] }];
+    await expect(move([path])).rejects.toThrow("container other uses files");
+  });
+
   test("installs a path inside another path only once", async () => {
     await move([path, `${path}/logs`]);
     expect(read(path)).toBe("new");

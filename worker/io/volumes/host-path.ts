@@ -25,6 +25,16 @@ export async function requireReplaceablePath(engine: Engine, name: string): Prom
   if ((await engine.volume(name)) === undefined && (await hasFiles(path))) throw createExistingPathError(name);
 }
 
+/** Throws if a running container mounts something inside the host path, which may be another service's data. */
+export async function requireUnusedPath(engine: Engine, name: string): Promise<void> {
+  if (!isHostPath(name)) return;
+  const user = (await engine.listRunning()).find(({ mounts = [] }) =>
+    mounts.some(({ source }) => isWithin(source, name)),
+  );
+  if (user !== undefined)
+    throw precondition(`container ${user.name} uses files in host path ${name}: stop that container`);
+}
+
 export function createExistingPathError(name: string): Error {
   return precondition(
     `host path ${name} already has other files on the target node: move them away, or choose another node`,

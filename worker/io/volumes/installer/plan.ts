@@ -10,7 +10,7 @@ import { inspectContent } from "../../../engine/volumes/directory.ts";
 import { findMountPoint, isMounted, listMountPoints } from "../../../engine/volumes/mount-point.ts";
 import { DiskBudget, formatMiB, readFreeSpace } from "../disk-budget.ts";
 import { listVolumeFiles } from "../file-list.ts";
-import { isWithin, requireReplaceablePath } from "../host-path.ts";
+import { isWithin, requireReplaceablePath, requireUnusedPath } from "../host-path.ts";
 import { type LocalVolume, requireLocalVolume, type VolumeDirectory } from "../local-directory.ts";
 import { hasFiles, readInode } from "./files.ts";
 import type { Installation, Swap } from "./journal.ts";
@@ -84,7 +84,10 @@ export async function planInstallation(engine: Engine, replacements: readonly Re
     };
   };
   const listVolumes = (place: Place | undefined) => (place !== undefined && "volume" in place ? [place.volume] : []);
-  for (const { name } of replacements) await requireReplaceablePath(engine, name);
+  for (const { name } of replacements) {
+    await requireReplaceablePath(engine, name);
+    await requireUnusedPath(engine, name);
+  }
   // Creating a nested path later would change the path above it after that path has been planned.
   for (const { name } of replacements) if (isHostPath(name)) await mkdir(name, { recursive: true });
   const swaps: Swap[] = [];
