@@ -360,7 +360,7 @@ test("treats an existing stack with two dashes in its name as an ordinary stack"
   expect((await run("stack ls")).stdout).toBe("NAME        SERVICES\nshop        3\nshop--old   1\n");
   expect((await deploy("--preview old")).stderr).toContain("the name shop--old belongs to an ordinary stack");
   expect(getPreview("shop--old")).toBeUndefined();
-  expect((await run("stack rm shop--old")).stdout).toContain("Removing service shop--old_app\n");
+  expect((await run("stack rm --yes shop--old")).stdout).toContain("Removing service shop--old_app\n");
 });
 
 test.each([

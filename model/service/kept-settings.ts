@@ -9,6 +9,7 @@ import { backupLabel } from "../labels/features/backups.ts";
 import { getStandbyPolicy } from "../labels/features/standby.ts";
 import { parsePublishOn, publishOnLabel } from "../labels/load-balancing.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
+import { describeDatabasePort, listOpenDatabasePorts } from "../network/database-ports.ts";
 import { getFirstVersionName } from "../stack/file-versions.ts";
 import { listDataSources } from "../stack/spec.ts";
 import { formatVolumeName } from "../volume/display-name.ts";
@@ -214,10 +215,22 @@ export function keepAccess(target: ServiceSpec, current: Labels, sharers: readon
   };
 }
 
+/** Removing the port is the usual fix for a database that was open by accident. */
+function keepDatabasePortsClosed(target: ServiceSpec, current: ServiceSpec): KeptResult {
+  const published = new Set(current.EndpointSpec?.Ports?.map(({ TargetPort }) => TargetPort));
+  const closed = listOpenDatabasePorts(target).filter(({ TargetPort }) => !published.has(TargetPort));
+  if (closed.length === 0 || target.EndpointSpec === undefined) return keepNothing(target);
+  const Ports = (target.EndpointSpec.Ports ?? []).filter((port) => !closed.includes(port));
+  return {
+    spec: { ...target, EndpointSpec: { ...target.EndpointSpec, Ports } },
+    kept: [{ kind: "access", text: `${closed.map(describeDatabasePort).join(", ")} closed` }],
+  };
+}
+
 function keepPublishAddresses(target: ServiceSpec, current: ServiceSpec): KeptResult {
   const [addresses = ["all"], older = ["all"]] = [current, target].map(({ Labels }) => parsePublishOn(Labels));
   const isNarrower = addresses.includes("all") || older.every((address) => addresses.includes(address));
-  if (isNarrower || (target.EndpointSpec?.Ports ?? []).length === 0) return keepNothing(target);
+  if (isNarrower || (target.EndpointSpec?.Ports ?? []).length === 0) return keepDatabasePortsClosed(target, current);
   return {
     spec: { ...target, Labels: { ...target.Labels, [publishOnLabel]: addresses.join() } },
     kept: [{ kind: "access", text: `its ports on ${addresses.join(", ")} only (${publishOnLabel})` }],

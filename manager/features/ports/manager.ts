@@ -5,12 +5,13 @@ import { describeDatabasePort, listOpenDatabasePorts } from "../../../model/netw
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../../model/service/spec.ts";
-import type { ManagerFeature, ServiceCheck } from "../feature.ts";
+import { isRevisionStep, type ManagerFeature, type ServiceCheck } from "../feature.ts";
 
 export const managerFeature: ManagerFeature = {
   commands: {},
   checkService: (_, spec, check) => {
-    rejectNewDatabasePort(spec, check);
+    // A step does not show whether its revision is a rollback, but the check of the final spec does.
+    if (!isRevisionStep(check)) rejectNewDatabasePort(spec, check);
     return [];
   },
 };

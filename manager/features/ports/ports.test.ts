@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { StackClient } from "../stacks/test/client.ts";
 
 let scenario: ScenarioRunner;
 beforeEach(() => {
@@ -48,4 +49,25 @@ test("keeps an open port open with an alert, but rejects another port", () => {
   expect(getService().spec.TaskTemplate.ContainerSpec.Image).toBe("db:2");
   expect(listAlerts()).toEqual(["db publishes port 5432 (PostgreSQL) on all addresses"]);
   expect(scenario.run("update db port=6379:6379")).toContain(`port 6379 (Redis) ${refusal}`);
+});
+
+test("keeps a removed port closed in a rollback", () => {
+  scenario.run("create db port=5432:5432 skein.publish-on=all");
+  removeAddress();
+  scenario.run("update db image=db:2 port=none");
+  scenario.run("rollback db");
+  expect(getService().spec.TaskTemplate.ContainerSpec.Image).not.toBe("db:2");
+  expect(getService().endpoint.ports).toEqual([]);
+});
+
+test("rejects a new port in a stack deploy, but restores a removed database in a stack rollback", async () => {
+  const client = new StackClient(scenario.world);
+  await expect(client.deploy({ db: "port=5432:5432" })).rejects.toThrow(refusal);
+  await client.deploy({ web: "", db: "port=5432:5432 skein.publish-on=all" });
+  await client.deploy({ web: "", db: "port=5432:5432" });
+  scenario.run("rm shop_db");
+  await client.deploy({ web: "image=web:2" });
+  expect(scenario.world.state.serviceByName("shop_db")).toBeUndefined();
+  await client.rollBack({ To: 2 });
+  expect(scenario.world.state.serviceByName("shop_db")).toBeDefined();
 });

@@ -30,7 +30,6 @@ describe("an invalid join is rejected with an explanation and leaves no state", 
 
   beforeAll(async () => {
     await waitUntilHealthy();
-    good = await docker("m1", "swarm", "join-token", "-q", "worker");
     const id = await docker("w2", "info", "--format", "{{.Swarm.NodeID}}");
     await runEverything();
     atWork = await listSwarmResources("w2");
@@ -44,6 +43,7 @@ describe("an invalid join is rejected with an explanation and leaves no state", 
       async () => (await docker("m1", "node", "inspect", id, "--format", "{{.Status.State}}")) === "down",
     );
     await docker("m1", "node", "rm", id);
+    good = await docker("m1", "swarm", "join-token", "-q", "worker");
     before = getFiles(lab.host("w2").stateDirectory);
   });
 

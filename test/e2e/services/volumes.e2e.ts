@@ -111,7 +111,7 @@ test("finds a volume's data after its node rejoins the swarm", async () => {
     "follow_rejoin (used by rejoin)",
   );
   await waitForTaskError("rejoin", "skein volume forget follow_rejoin --node w1");
-  await docker("w1", "swarm", "join", "--token", token, manager);
+  await docker("w1", "swarm", "join", "--token", await docker("m1", "swarm", "join-token", "-q", "worker"), manager);
   expect(await read("rejoin")).toBe("w1 precious");
   await waitUntilHealthy();
 });

@@ -123,7 +123,11 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
   // A rollback is never refused, so it only warns about a conflict.
   if (rollbackTo === undefined) yield* rejectRouteConflicts(transition, unlisted);
   const { losses, unaccepted } = yield* gateDeploy(transition, proposal);
-  const final = yield* listWarnings(transition, { unlisted, losses }, actor.context);
+  const final = yield* listWarnings(
+    transition,
+    { unlisted, losses, isRollback: rollbackTo !== undefined },
+    actor.context,
+  );
   notes.unshift(...final.notes);
   notes.push(...(yield* listCostNotes(transition, rollbackTo !== undefined, actor.context)));
   const confirmations = [...losses.map(({ Message }) => Message)];

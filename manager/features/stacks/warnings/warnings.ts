@@ -17,7 +17,11 @@ import type { Transition } from "./transition.ts";
  */
 export function* listWarnings(
   transition: Transition,
-  { unlisted, losses }: { readonly unlisted: readonly string[]; readonly losses: readonly Loss[] },
+  {
+    unlisted,
+    losses,
+    isRollback,
+  }: { readonly unlisted: readonly string[]; readonly isRollback: boolean; readonly losses: readonly Loss[] },
   context: Context,
 ): Pausable<{ readonly warnings: readonly string[]; readonly notes: readonly string[] }> {
   const overwritten = yield* listOverwrittenChanges(transition, losses);
@@ -25,7 +29,9 @@ export function* listWarnings(
     ...(yield* listLostSettings(transition)),
     ...overwritten.flatMap(({ text, isNote }) => (isNote ? [] : text)),
     ...withoutMirrored(
-      yield* flatMapPausably(transition.changed, (service) => checkFinalSpec(transition, service, context)),
+      yield* flatMapPausably(transition.changed, (service) =>
+        checkFinalSpec(transition, service, { context, isRollback }),
+      ),
     ),
   ];
   const notes = [
@@ -60,7 +66,7 @@ export function listCostNotes(
 function checkFinalSpec(
   transition: Transition,
   { before, after }: ServiceTransition,
-  context: Context,
+  { context, isRollback }: { readonly context: Context; readonly isRollback: boolean },
 ): readonly string[] {
   if (after === undefined) return [];
   const { spec } = after;
@@ -69,7 +75,13 @@ function checkFinalSpec(
   else view.put("service", transition.before.get("service", before.id) ?? before);
   return [
     ...getLimitWarnings(spec.TaskTemplate, () => view.nodes()),
-    ...checkWithFeatures(view, spec, { service: before, context, isDeploy: true, beforeRevision: transition.before }),
+    ...checkWithFeatures(view, spec, {
+      service: before,
+      context,
+      isDeploy: true,
+      isRollback,
+      beforeRevision: transition.before,
+    }),
     ...context.features.flatMap(({ getSpecWarnings }) => getSpecWarnings?.(spec) ?? []),
   ];
 }
