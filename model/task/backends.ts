@@ -1,9 +1,9 @@
 import { getServiceSettings } from "../labels/settings.ts";
-import { hasNodeVolumes } from "../labels/volume-affinity.ts";
 import { isExcludedFromTraffic, isReplica } from "../release/hold.ts";
 import { isMember } from "../service/members.ts";
 import { mountsData } from "../service/mount-kind.ts";
 import type { Service } from "../service/service.ts";
+import { hasDataMounts } from "../volume/data-mount.ts";
 import { awaitsFirstPrimary, getTaskChecks, passesPrimaryCheck, withholdsTraffic } from "./checks.ts";
 import { compareByAge, isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
 import { getTrafficRole, type TrafficRole, wasLastRunning } from "./traffic-role.ts";
@@ -74,8 +74,8 @@ export function listDnsOnlyTasks(service: Service, tasks: readonly Task[]): read
   const backends = new Set(selectBackends(service, tasks));
   const { onLost, checks } = getServiceSettings(service.spec);
   // Clients address some replicas individually, such as the members of a database cluster.
-  const keepsName = ({ spec }: Task): boolean =>
-    onLost.kind !== "replace" || checks.primary !== undefined || hasNodeVolumes(spec) || isMember(spec);
+  const keepsName = (task: Task): boolean =>
+    onLost.kind !== "replace" || checks.primary !== undefined || hasDataMounts(task) || isMember(task.spec);
   // A former primary may take long to stop. Nodes reset its connections only if it is listed.
   const hasPrimary = checks.primary !== undefined && [...backends].some(passesPrimaryCheck);
   return [
