@@ -21,7 +21,7 @@ export interface StoredReplica {
   readonly earlierTaskIds: readonly TaskId[];
 }
 
-export interface ReleasedVolume extends DataMount {
+interface ReleasedVolume extends DataMount {
   readonly releasedAt: Instant;
 }
 
