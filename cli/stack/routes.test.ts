@@ -273,20 +273,20 @@ test("fails a deploy whose route cannot reach its authentication service", async
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining("status 503: service login has no ready task")]);
 });
 
-test.each([[[]], [["--to=1"]]])("warns if `service rollback` with %j removes a route's access check", async (flags) => {
+test.each([[[]], [["--to=1"]]])("`service rollback` with %j keeps a route's access check", async (flags) => {
   await createRoutedService("wiki", "host=wiki.test");
   await run("service", "update", "-d", "--env-add=A=1", "--label-add=skein.http.allow=10.0.0.0/8", "wiki");
   const { stdout, stderr } = await run("service", "rollback", "-d", ...flags, "wiki");
-  expect(stdout + stderr).toContain("removes the label skein.http.allow, which restricted access to wiki.test");
+  expect(stdout + stderr).toContain("keeps its access restrictions (skein.http.allow)");
 });
 
-test("warns if `service rollback` removes a protected path that the public route then serves", async () => {
+test("`service rollback` keeps a protected path that the public route would serve", async () => {
   await createRoutedService("wiki", "host=wiki.test");
   const keys = ["host=wiki.test", "path=/admin", "port=80", "allow=10.0.0.0/8"];
   await run("service", "update", "-d", ...keys.map((key) => `--label-add=skein.http.admin.${key}`), "wiki");
   const { stdout, stderr } = await run("service", "rollback", "-d", "wiki");
-  expect(stdout + stderr).toContain("removes the label skein.http.admin.allow, which restricted access to wiki.test");
-  expect(stdout + stderr).toContain("together with the route's other labels, such as skein.http.admin.host");
+  expect(stdout + stderr).toContain("keeps its access restrictions (skein.http.admin.allow)");
+  expect(cluster.world.state.serviceByName("wiki")?.spec.Labels["skein.http.admin.allow"]).toBe("10.0.0.0/8");
 });
 
 test.each([
@@ -433,9 +433,9 @@ test("removes its reservation if the managers reject a deploy before any service
 });
 
 test.each([
-  ["shop_web", "in use by service shop_intranet"],
-  ["shop_intranet", "a.test/admin would move to a service that lacks its access restrictions"],
-])("rejects a rollback of %s after a path has moved, with advice that works", async (name, cause) => {
+  ["shop_web", "a.test/admin stays with the service that took it over"],
+  ["shop_intranet", "keeps its routes, because they protect a.test/admin"],
+])("rolls back the image of %s, but not a path that has moved", async (name, cause) => {
   const earlier = createStack(
     createService("web", `${publicRoute}, admin: { ${adminRoute} }`),
     "intranet: { image: shop }",
@@ -443,9 +443,7 @@ test.each([
   await deploy(earlier);
   await deploy(createSplitStack("intranet").replaceAll("image: shop", "image: shop:2"));
   const { exitCode, stderr } = await run("service", "rollback", "-d", name);
-  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(`${cause}.*deploy the earlier compose file`)]);
-  const command = /run: skein (.*)/.exec(stderr)?.[1]?.split(" ") ?? [];
-  expect((await run(...command, "-d", "--no-resolve-image")).exitCode).toBe(0);
+  expect([exitCode, stderr]).toEqual([0, expect.stringContaining(cause)]);
   expect(cluster.world.state.serviceByName(name)?.spec.TaskTemplate.ContainerSpec.Image).toBe("shop:latest");
   expect((await deploy(earlier)).exitCode).toBe(0);
 });

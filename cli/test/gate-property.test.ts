@@ -158,7 +158,7 @@ test.each(Object.entries(clients))(
       expect(names.map(toKind).sort()).toEqual(listExpected(from, to));
       if (names.length > 0) {
         const index = omitted % names.length;
-        expect(await write(stack, to, names.toSpliced(index, 1))).toEqual([names[index]]);
+        expect(await write(stack, to, names.toSpliced(index, 1))).toContain(names[index]);
         expect(cluster.world.state.serviceByName(`${stack}_db`)).toBe(row);
         expect(await write(stack, to, names)).toEqual([]);
       }

@@ -1,5 +1,5 @@
 import { SkeinError } from "../../base/error.ts";
-import { everyLoss, joinLossNames, splitLossNames } from "../../base/loss-names.ts";
+import { everyLoss, splitLossNames } from "../../base/loss-names.ts";
 import type { Labels } from "./meta.ts";
 
 export type LossKind = "data" | "image" | "secret" | "majority" | "access" | "backups" | "standby" | "variable";
@@ -36,8 +36,9 @@ const listedLossesMax = 50;
 export class LossError extends SkeinError<"CONFLICT"> {
   readonly losses: readonly Loss[];
   readonly holder: LabelHolder;
-  constructor(losses: readonly Loss[], holder: LabelHolder) {
-    const names = joinLossNames(losses);
+  /** Includes the losses that are already accepted, because the suggested value replaces the current value. */
+  readonly names: string;
+  constructor(losses: readonly Loss[], holder: LabelHolder, names: string) {
     const alternative =
       holder === "none"
         ? `send the query parameter accept=${names}`
@@ -52,5 +53,6 @@ export class LossError extends SkeinError<"CONFLICT"> {
     super("CONFLICT", { reason });
     this.losses = losses;
     this.holder = holder;
+    this.names = names;
   }
 }

@@ -76,6 +76,7 @@ export async function withRedactedErrors<Result>(
       throw new LossError(
         error.losses.map((loss) => ({ ...loss, Message: redact(loss.Message) })),
         error.holder,
+        error.names,
       );
     const redactedMessage = redact(error.message);
     throw redactedMessage === error.message

@@ -1,4 +1,4 @@
-import { everyLoss } from "../../../base/loss-names.ts";
+import { everyLoss, joinLossNames } from "../../../base/loss-names.ts";
 import type { CommandEnvelope } from "../../../model/cluster/command.ts";
 import { type LabelHolder, type Loss, LossError, listAcceptedNames } from "../../../model/cluster/loss.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
@@ -16,7 +16,7 @@ export interface Acceptance {
 /** Throws LossError unless every loss is accepted. Returns the warnings that report the accepted losses. */
 export function passGate(losses: readonly Loss[], acceptance: Acceptance): readonly string[] {
   const unaccepted = listUnaccepted(losses, acceptance);
-  if (unaccepted.length > 0) throw new LossError(unaccepted, acceptance.holder);
+  if (unaccepted.length > 0) throw new LossError(unaccepted, acceptance.holder, joinLossNames(losses));
   return losses.map(({ Message }) => Message);
 }
 

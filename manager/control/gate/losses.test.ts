@@ -158,6 +158,14 @@ test("accepts only the losses that the label names", async () => {
   expect(await refuse({ db: `${pg("third")} skein.accept=old`, web: allow("10.0.0.0/8") })).toEqual(["new"]);
 });
 
+test("suggests a label that still has the names which are already accepted", async () => {
+  await cluster.deploy({ db: pg("old"), web: allow("10.0.0.0/8") });
+  cluster.admin.query = "";
+  await expect(cluster.deploy({ db: `${pg("new")} skein.accept=old`, web: route() })).rejects.toThrow(
+    /skein\.accept=old,access:a\.test\+allow$/,
+  );
+});
+
 test("sends the losses to a user who is restricted to the stack", async () => {
   const client = new StackClient(cluster.world, deployer);
   await client.deploy({ db: pg("shop_old") });

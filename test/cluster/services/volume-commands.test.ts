@@ -202,8 +202,8 @@ test("previews the removal of a node with data, and requires a confirmation", as
     .spyOn(process, "stdin", "get")
     .mockReturnValue(Object.assign(Readable.from(["n\n"]), { isTTY: true }));
   expect(await cli("node rm --force w2").finally(() => stdin.mockRestore())).toMatchObject(failure("Canceled"));
-  expect(await cli("node rm --force w2")).toMatchObject(failure("set the node label skein.accept=db_data"));
-  await cli("node update --label-add skein.accept=db_data w2");
+  const label = /set the node label (skein\.accept=\S*db_data\S*)/.exec((await cli("node rm --force w2")).stderr)?.[1];
+  await cli(`node update --label-add ${label} w2`);
   expect(await cli("node rm --force w2")).toMatchObject({ exitCode: 0 });
   expect((await cli("service explain db")).stdout).toContain("The data on w2 is unavailable: if the data");
 });
