@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
-import { StackClient } from "../stacks/test/client.ts";
+import { StackCluster } from "../stacks/test/cluster.ts";
 
 let scenario: ScenarioRunner;
 beforeEach(() => {
@@ -61,13 +61,13 @@ test("keeps a removed port closed in a rollback", () => {
 });
 
 test("rejects a new port in a stack deploy, but restores a removed database in a stack rollback", async () => {
-  const client = new StackClient(scenario.world);
-  await expect(client.deploy({ db: "port=5432:5432" })).rejects.toThrow(refusal);
-  await client.deploy({ web: "", db: "port=5432:5432 skein.publish-on=all" });
-  await client.deploy({ web: "", db: "port=5432:5432" });
-  scenario.run("rm shop_db");
-  await client.deploy({ web: "image=web:2" });
-  expect(scenario.world.state.serviceByName("shop_db")).toBeUndefined();
-  await client.rollBack({ To: 2 });
-  expect(scenario.world.state.serviceByName("shop_db")).toBeDefined();
+  const cluster = new StackCluster();
+  await expect(cluster.deploy({ db: "port=5432:5432" })).rejects.toThrow(refusal);
+  await cluster.deploy({ web: "", db: "port=5432:5432 skein.publish-on=all" });
+  await cluster.deploy({ web: "", db: "port=5432:5432" });
+  await cluster.deploy({ web: "" }, { Prune: true });
+  expect(cluster.world.state.serviceByName("shop_db")).toBeUndefined();
+  await cluster.admin.rollBack({ To: 2 });
+  await cluster.finish();
+  expect(cluster.getService("db").endpoint.ports).toMatchObject([{ PublishedPort: 5432 }]);
 });
