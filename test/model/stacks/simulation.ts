@@ -64,9 +64,12 @@ class StackSimulation {
     if (verb === "stop" || verb === "start" || verb === "restart") return this.#act(verb, user);
     if (verb === "rollback") {
       await this.#request(async (DryRun) => {
+        // The secret of a revision that has not succeeded may go back.
+        const isSettled = this.#state.stack("shop")?.revisions.at(-1)?.state === "succeeded";
+        const usesData = this.#isDatabaseRunning();
         const response = await client.rollBack({ DryRun, ...(version !== "" && { To: Number(version) }) });
-        const loss = response.Confirmations?.[0];
-        assertInvariant(loss === undefined || !this.#isDatabaseRunning(), `the rollback has a loss: ${loss}`);
+        const loss = response.Confirmations?.find((text) => isSettled || !text.includes("replaces secret"));
+        assertInvariant(loss === undefined || !usesData, `the rollback has a loss: ${loss}`);
         if (response.KeptDetails !== undefined) this.#reached.add("rollback with kept settings");
         return response;
       });

@@ -57,10 +57,10 @@ export type Store = (draft: Draft, actor: Actor) => Pausable<Admission>;
 
 /** Does not write to `view`. Returns the function that stores the revision. A dry run differs only in that it stores nothing. */
 export function* checkAdmission(view: Draft, proposal: Proposal, checker: Actor): Pausable<Store> {
-  const { id: stack, isDryRun, isAutomatic } = proposal;
+  const { id: stack, isDryRun } = proposal;
   const candidate = yield* prepare(view, proposal, checker);
   const isIdle = findUnfinishedRevision(view.stack(stack)) === undefined;
-  const isUnchanged = isIdle && isAutomatic !== true && isDeployed(view, candidate, checker);
+  const isUnchanged = isIdle && isDeployed(view, candidate, checker);
   if (!isUnchanged && listServices(candidate.checked.outcome, stack).length > 0)
     return (draft, actor) => storeCandidate(draft, candidate, actor);
   return function* (draft, actor) {
@@ -121,7 +121,9 @@ function hasHistory(draft: Draft, stack: string): boolean {
 function isDeployed(draft: Draft, { proposal, checked, contents, imported }: Candidate, { context }: Actor): boolean {
   if (checked.changes.some(({ Effect }) => Effect !== "keep")) return false;
   const success = findLastSuccess(draft, proposal.id);
-  if (imported !== undefined && success?.revision !== draft.stack(proposal.id)?.revisions.at(-1)) return false;
+  // The history must show that the failure is resolved, even if the services have rolled back on their own.
+  const isAfterFailure = success?.revision !== draft.stack(proposal.id)?.revisions.at(-1);
+  if (isAfterFailure && (imported !== undefined || proposal.rollbackTo !== undefined)) return false;
   if (success === undefined && hasHistory(draft, proposal.id)) return false;
   const recorded = imported?.services ?? (success && listRecordedServices(success.plan));
   const recordedIds = new Set(recorded?.map(({ specId }) => specId));
