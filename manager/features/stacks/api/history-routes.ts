@@ -24,7 +24,7 @@ import { listKeptServices } from "../kept-services.ts";
 import { findRecovery } from "../recovery.ts";
 import { listRunningServices } from "../running-revisions.ts";
 import { createRunsReader, describeOtherServices, describeServices } from "../service-status.ts";
-import { describeAction, describeRow } from "../stack-status.ts";
+import { describeAction, describeRow } from "./stack-status.ts";
 
 export const historyHandlers = { getStatus, listRevisions, inspectRevision, listSpecs };
 

@@ -1,16 +1,16 @@
-import type { Instant } from "../../../base/clock.ts";
-import type { View } from "../../../model/cluster/view.ts";
-import { isStopped } from "../../../model/labels/stopped.ts";
-import { getServingService } from "../../../model/release/hold.ts";
-import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
-import type { StackAction } from "../../../model/stack/action.ts";
-import type { StackActionStatus, StackStatusRow } from "../../../model/stack/api.ts";
-import { formatRfc3339 } from "../../api/convert/meta.ts";
-import { countTasks } from "../../api/convert/service.ts";
-import { evaluateReplicas } from "../../plan/rollout/health.ts";
-import { decideAction } from "./actions/decide.ts";
-import { listConfirmedTasks, listDownNodes } from "./down-nodes.ts";
-import { runsOnDeploy } from "./jobs.ts";
+import type { Instant } from "../../../../base/clock.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { isStopped } from "../../../../model/labels/stopped.ts";
+import { getServingService } from "../../../../model/release/hold.ts";
+import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
+import type { StackAction } from "../../../../model/stack/action.ts";
+import type { StackActionStatus, StackStatusRow } from "../../../../model/stack/api.ts";
+import { formatRfc3339 } from "../../../api/convert/meta.ts";
+import { countTasks } from "../../../api/convert/service.ts";
+import { evaluateReplicas } from "../../../plan/rollout/health.ts";
+import { decideAction } from "../actions/decide.ts";
+import { listConfirmedTasks, listDownNodes } from "../down-nodes.ts";
+import { runsOnDeploy } from "../jobs.ts";
 
 /* Describes a stack for the table that ends a deploy, and for the progress of a stop, start or restart. */
 
