@@ -134,7 +134,7 @@ function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
     if (change.table !== "task" || change.row === undefined) return [];
     const { status, serviceId } = change.row;
     const isBlocked =
-      (isUpdateStep(change.row) || isSuccessor(change.row) || change.row.replaces !== undefined) &&
+      (isUpdateStep(change.row) || isSuccessor(change.row) || change.row.replaces?.reason === "evacuation") &&
       status.error !== undefined &&
       !isAssigned(change.row);
     if (!isBlocked && isReplica(change.row)) return [];
