@@ -112,17 +112,14 @@ describe.runIf(existsSync(docker))("docker stack deploy", () => {
   });
 });
 
-test.each([{ deploy: extension }, { "x-skien": extension["x-skein"] }])(
-  "warns about the stray key in %j",
-  async (web) => {
-    expect(await deploy("skein", web)).toContain("write x-skein directly under the service");
-  },
-);
+test.each([{ deploy: extension }, { "x-skien": extension["x-skein"] }])("rejects the stray key in %j", async (web) => {
+  await expect(deploy("skein", web)).rejects.toThrow("write x-skein directly under the service");
+});
 
 test("names a removed release command, but rejects its removal when the file has a stray key", async () => {
   const settings = { release: { command: "migrate" } };
   await deploy("skein", { "x-skein": settings });
-  await expect(deploy("skein", { "x-skien": settings })).rejects.toThrow("would lose its release command");
+  await expect(deploy("skein", { "x-skien": settings })).rejects.toThrow("write x-skein directly");
   expect(await readSettings()).toHaveProperty(["skein.release.command"]);
   writeFileSync(`${cluster.directory}/compose.yml`, "services: { web: { image: busybox } }");
   const line = `stack deploy --detach --resolve-image never -c compose.yml ${stack}`;
