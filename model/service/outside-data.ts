@@ -78,7 +78,3 @@ function toLabelPath(path: string): string {
   const segments = path.split("/").filter((segment) => segment !== "");
   return `/${segments.join("/")}`.replaceAll(",", "%2C").trim();
 }
-
-export function listPaths(data: readonly OutsideData[]): string {
-  return data.map(({ path }) => path).join(", ");
-}
