@@ -89,7 +89,6 @@ const featureExceptions = [
 
   // The autoscaler stores its result in the spec's replica count, so all code that replaces a spec must keep that
   // count. The planner's automatic rollback is such code, and the planner depends only on rows, not on the registry.
-  "manager/control/service/revision.ts",
   "manager/control/service/service.ts",
   "manager/plan/apply-actions.ts",
   // Autoscaling commands skip the size limits, so the limits apply to the autoscaler's maximum in advance.

@@ -113,6 +113,8 @@ function handleRequest(request: StubRequest, rows: Rows): StubResponse {
       if (request.path.endsWith("/whoami")) return ok({ Role: "admin" });
       if (request.path.endsWith("/v1/images")) return ok([]);
       if (request.path.endsWith("/deploy")) return handleDeploy(request, rows);
+      if (request.path.endsWith("/status")) return ok({ Services: [] });
+      if (request.path.endsWith("/v1/routes")) return ok([]);
       if (request.path.endsWith("/outage")) return ok(outage);
       if (request.path.endsWith("/usage/tasks")) return ok([taskUsage]);
       return request.path.endsWith("/explain")
