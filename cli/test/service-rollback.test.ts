@@ -18,7 +18,7 @@ const run = (line: string) => skein(["service", ...line.split(/ +/)], { host: cl
 const getContainer = () => cluster.world.state.serviceByName("db")?.spec.TaskTemplate.ContainerSpec;
 
 const update = async (flags: string) =>
-  expect(await run(`update --no-resolve-image ${flags}`)).toMatchObject({ exitCode: 0 });
+  expect(await run(`update --yes --no-resolve-image ${flags}`)).toMatchObject({ exitCode: 0 });
 const getSpec = (name: string) => cluster.world.state.serviceByName(name)?.spec;
 
 describe.each([

@@ -66,7 +66,7 @@ export function describeMovedCopy(copy: Volume): string {
 
 /** A failover needs the service to have the same volumes as its standby copy. */
 export function formatVolumeRollbackHint(serviceName: string): string {
-  return `undo the change of the service's volumes with "skein service rollback ${serviceName}" (after further updates, with --mount-add or --mount-rm of "skein service update")`;
+  return `undo the change of the service's volumes with "skein service rollback --yes ${serviceName}" (after further updates, with --mount-add or --mount-rm of "skein service update")`;
 }
 
 /**

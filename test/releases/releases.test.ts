@@ -107,6 +107,7 @@ const changingFields = new RegExp(
     /\.(Version|UpdatedAt|AgeSeconds|ExpiresInMs)$/,
     /^\/nodes\.\*\.(Status\.State|ManagerStatus\.Addr|Description\.(Hostname|Engine\.Labels))$/,
     /^\/tasks\.\*\.(NodeID|Status\.ContainerStatus\.PID)$/, // See `expectSameTasks` for the node.
+    /\.IsRollbackTarget$/, // A repeated rollback restores the same revision, instead of undoing the first rollback.
     /^\/skein\/v1\/volumes\.\*\.Availability$/,
     /^\/skein\/v1\/routes\.\*\.(Status|Problems)$/,
   ]

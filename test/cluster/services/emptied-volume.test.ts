@@ -151,8 +151,8 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     await until("the successor's refresh", async () => (await untilAttempted()).id !== id);
     expect(listKept()).toMatchObject([{ id, wipedVolumes: ["blog_data"] }]);
     const command = `service failover blog --yes --copy ${id}`;
-    await expect(run(command)).rejects.toThrow('"skein service rollback blog"');
-    await run("service rollback blog");
+    await expect(run(command)).rejects.toThrow('"skein service rollback --yes blog"');
+    await run("service rollback --yes blog");
     await run(command);
     expect(readdirSync(world.path("w2", "blog_data"))).toEqual(["base"]);
   });

@@ -181,7 +181,7 @@ describe("secrets and configs", () => {
     // The rotation status must ignore an unrelated update, but must list a service that is rolled back to an older
     // version of the secret.
     await planned.skein("service", "update", "--detach", "--env-add=A=1", "shop_web");
-    await planned.skein("service", "rollback", "--detach", "shop_db");
+    await planned.skein("service", "rollback", "--yes", "--detach", "shop_db");
     const progress = region("Rotation incomplete").getByRole("listitem");
     await progress.filter({ hasText: "shop_db" }).getByText("rolled back").waitFor();
     await progress.filter({ hasText: "shop_web" }).getByText("up to date").waitFor();
