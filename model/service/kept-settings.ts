@@ -5,7 +5,7 @@ import { listRouteReferences } from "../http/claims.ts";
 import { keepAccessRestrictions } from "../http/kept-access.ts";
 import { parseStoredRoutes } from "../http/route.ts";
 import { withReplicas } from "../labels/features/autoscaling.ts";
-import { backupLabel } from "../labels/features/backups.ts";
+import { backupLabel, backupLabels } from "../labels/features/backups.ts";
 import { getStandbyPolicy } from "../labels/features/standby.ts";
 import { parsePublishOn, publishOnLabel } from "../labels/load-balancing.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
@@ -242,18 +242,25 @@ function keepBackups(target: ServiceSpec, current: ServiceSpec): KeptResult {
   const sources = listDataSources(target);
   if (!listDataSources(current).every((source) => sources.includes(source))) return keepNothing(target);
   const groups = [
-    { prefix: "skein.backup", name: "backup settings", isOn: backupLabel.to in current.Labels },
-    { prefix: "skein.standby", name: "standby copies", isOn: getStandbyPolicy(current) !== undefined },
+    {
+      matches: (label: string) => backupLabels.includes(label),
+      name: "backup settings",
+      isOn: backupLabel.to in current.Labels,
+    },
+    {
+      matches: (label: string) => label.startsWith("skein.standby"),
+      name: "standby copies",
+      isOn: getStandbyPolicy(current) !== undefined,
+    },
   ];
   const select = ({ Labels }: ServiceSpec, matches: (label: string) => boolean): Labels =>
     Object.fromEntries(Object.entries(Labels).filter(([label]) => matches(label)));
-  const changed = groups.filter(({ prefix, isOn }) => {
-    const matches = (label: string): boolean => label.startsWith(prefix);
-    return isOn && !isSame(select(current, matches), select(target, matches));
-  });
+  const changed = groups.filter(
+    ({ matches, isOn }) => isOn && !isSame(select(current, matches), select(target, matches)),
+  );
   if (changed.length === 0) return keepNothing(target);
   const isKept = (label: string): boolean =>
-    [volumeAffinityLabel, volumeIgnoreLabel].includes(label) || changed.some(({ prefix }) => label.startsWith(prefix));
+    [volumeAffinityLabel, volumeIgnoreLabel].includes(label) || changed.some(({ matches }) => matches(label));
   return {
     spec: {
       ...target,

@@ -31,7 +31,7 @@ import { type PlanContents, PlanRecorder } from "./record.ts";
 import type { Actor } from "./request.ts";
 import { forgetStack, listUnusedObjects, putRevision, removeObjects, trimHistory } from "./retention.ts";
 
-export interface Admission {
+interface Admission {
   readonly response: StackDeployResponse;
   /** Set if only a part of the revision fits into this Raft entry. The caller must submit the request again. */
   readonly isPartial?: true;
