@@ -132,7 +132,7 @@ describe("a service with a limited restart policy", () => {
       await deploy(file("b", restart));
       cluster.play("work");
       exitWith("complete");
-      expect(cluster.world.state.stack("shop")?.revisions.at(-1)?.state).toBe(result);
+      expect(cluster.world.state.stack("shop")?.revisions[1]?.state).toBe(result);
     },
   );
 

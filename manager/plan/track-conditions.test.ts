@@ -14,7 +14,14 @@ function startCluster(options = "port=80:80", ...setup: readonly string[]) {
     expect(world.replan()).toEqual([]);
     return output;
   };
-  play("nodes w1", "availability m1 pause", ...setup, `create web ${options}`, "work", "nodes w2 w3 w4");
+  play(
+    "nodes w1",
+    "availability m1 pause",
+    ...setup,
+    `create web order=stop-first ${options}`,
+    "work",
+    "nodes w2 w3 w4",
+  );
   const listRunning = () => [...world.state.tasks()].filter(isRunning).map(({ nodeId }) => nodeId);
   expect(listRunning()).toContain("w1");
   const listConditions = () =>

@@ -84,7 +84,7 @@ describe("service conversion", () => {
     });
     const status = sample.spec("web", { UpdateConfig: { Parallelism: 0, Order: "start-first" } });
     expect(convertService({ ...web, spec: status }, { insertDefaults: true })).toMatchObject({
-      Spec: { UpdateConfig: { ...update, Parallelism: 0, Order: "start-first" } },
+      Spec: { UpdateConfig: { ...update, FailureAction: "rollback", Parallelism: 0, Order: "start-first" } },
     });
   });
 });

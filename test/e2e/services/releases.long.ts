@@ -37,7 +37,7 @@ services:
     ports: ["8080:80"]
     deploy:
       replicas: 2
-      update_config: { monitor: 500ms }
+      update_config: { monitor: 500ms, failure_action: pause }
       rollback_config: { monitor: 500ms }
       restart_policy: { delay: 0s }
       placement: { constraints: [node.role==worker] }

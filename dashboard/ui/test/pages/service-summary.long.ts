@@ -172,7 +172,10 @@ describe("a held canary update", () => {
 
   beforeEach(() => {
     planned = new PlannedCluster(cluster);
-    planned.play("create web replicas=2 skein.canary=1 skein.http.host=shop.test skein.http.port=80", "work");
+    planned.play(
+      "create web replicas=2 onfail=pause skein.canary=1 skein.http.host=shop.test skein.http.port=80",
+      "work",
+    );
     planned.play("update web image=web:2", "work");
   });
 

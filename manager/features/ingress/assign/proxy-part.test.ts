@@ -116,7 +116,7 @@ test("keeps the old tasks' port, protocol and paths until the release command ha
   scenario.runAll(`create web ${route("a.test", "path=/app")}`, "work");
   const next = route("b.test", "port=4000", "protocol=grpc", "strip-path=true", "allow=10.0.0.0/8");
   scenario.runAll(
-    `update web image=web:2 skein.release.command=migrate ${next}`,
+    `update web image=web:2 onfail=pause skein.release.command=migrate ${next}`,
     "work",
     "report web.release-a=failed:1",
     "work",
