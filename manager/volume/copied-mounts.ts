@@ -1,6 +1,7 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
+import { hasOlderVersion } from "../../model/node/version.ts";
 import type { OutsideData } from "../../model/service/outside-data.ts";
 import type { ConfiguredService } from "../../model/service/service.ts";
 import { type DataMount, isHostPath, isScratchPath, normalizePath } from "../../model/volume/data-mount.ts";
@@ -21,7 +22,10 @@ export function listCopiedMounts(
 }
 
 export function isCopied(view: View, source: NodeId, name: string): boolean {
-  const copy = isHostPath(name) ? view.volume(volumeId(source, name)) : undefined;
+  if (!isHostPath(name)) return true;
+  // An older node reports a host path only as data outside the volumes.
+  if (hasOlderVersion(view.node(source)?.description)) return false;
+  const copy = view.volume(volumeId(source, name));
   return copy?.isFile !== true && copy?.content !== "remote";
 }
 

@@ -23,7 +23,7 @@ beforeEach(async () => {
       ],
       ...[volume(labelled, 4, 0, { keep: "1" }), volume(taken, 9)],
     ];
-    if (path.endsWith("/system/df")) return { status: 200, value: { Volumes } };
+    if (path.includes("/system/df")) return { status: 200, value: { Volumes } };
     if (path.endsWith(`/${taken}`)) return { status: 409, value: { message: "volume is in use" } };
     return { status: path.includes("/prune") ? 200 : 204, value: undefined };
   };

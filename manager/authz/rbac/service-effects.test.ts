@@ -155,15 +155,21 @@ describe("another stack's volume", () => {
 
   test("cannot be read from a backup after the service has stopped mounting it", () => {
     update(ci, compose("skein.backup.to=offsite"));
-    script.run("work");
+    // Until the update has completed, a failure could bring the mount back.
+    for (const line of ["work", "wait 60000", "work"]) script.run(line);
     for (const request of listRequests("blog_data").slice(0, 3))
       expect(() => run(ci, request)).toThrow("volume blog_data");
     run(ci, { kind: "backUpService", id: getService().id });
   });
 });
 
-test("lets a deployer restore a privileged service only from its own backups", () => {
+test("denies a deployer a backup that would contain an admin's host path", () => {
   start(compose("bind=/srv", "skein.backup.to=offsite"));
+  expect(() => run(ci, { kind: "backUpService", id: getService().id })).toThrow("volume /srv");
+});
+
+test("lets a deployer restore a privileged service only from its own backups", () => {
+  start(compose("bind=/srv", "skein.backup.to=offsite", "skein.volume-ignore=/host"));
   const parts = [{ snapshot: { id: "1", tags: [] }, volume: "shop_data", path: "/data" }];
   const restore = (service: string): void => {
     const backup = { id: "b", clusterId: "", service, slot: 1, time: 0, parts };

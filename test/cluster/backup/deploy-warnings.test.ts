@@ -8,19 +8,19 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-test("warns about a bind mount in the response", async () => {
+test("warns in the response if a dump could be restored into two volumes", async () => {
   const { request } = await cluster.start("m1");
   await request("POST", "/swarm/init", {});
   const target = { Name: "nas", URL: "/nas", Key: await generateX25519Identity(), SkipCheck: true };
   expect((await request("POST", "/skein/v1/backups/targets", target)).status).toBe(200);
   const Mounts = [
     { Type: "volume", Source: "data", Target: "/data" },
-    { Type: "bind", Source: cluster.directory, Target: "/uploads" },
+    { Type: "volume", Source: "uploads", Target: "/uploads" },
   ];
   const created = await request("POST", "/services/create", {
     Name: "db",
-    Labels: { "skein.backup.to": "nas" },
+    Labels: { "skein.backup.to": "nas", "skein.backup.command": "dump", "skein.backup.restore-command": "load" },
     TaskTemplate: { ContainerSpec: { Image: "busybox", Mounts } },
   });
-  expect(created.body.Warnings).toContainEqual(expect.stringContaining("bind mount /uploads"));
+  expect(created.body.Warnings).toContainEqual(expect.stringContaining("(data or uploads)"));
 });

@@ -137,22 +137,20 @@ test("restores and backs up on a worker that runs the previous version", async (
 test("restarts no task when the worker is upgraded and the stacks are deployed again", () => upgrade("w1"));
 
 test("restores the backups of the older build, but deletes no anonymous volume with data", async () => {
-  await expect(skein("backup restore --yes path_db")).rejects.toThrow("the restore would delete /outside");
-  await exec("path", "rm /outside/file");
   await forEachStack(async (stack) => {
     await exec(stack, "echo mistake >/data/value");
     await skein(`backup restore --yes ${stack}_db`);
     expect(await exec(stack, "cat /data/value")).toBe("mixed");
   });
+  expect(await exec("path", "cat /outside/file")).toBe("skipped");
 });
 
-test("keeps making incomplete backups after an update, and reports them as problems", async () => {
+test("includes the host path and the anonymous volume in the next backups", async () => {
   await forEachStack(async (stack) => {
     await deploy(stack, { VERSION: "2" });
     await exec(stack, "mkdir -p /outside; echo skipped >/outside/file");
     await skein(`backup run ${stack}_db`);
   });
-  const problems = (await skein("backup ls")).matchAll(/The backups of (\w+)_db are incomplete.* \/outside /g);
-  expect([...problems].map(([, stack]) => stack).sort()).toEqual(["bind", "path"]);
+  expect(await skein("backup ls")).not.toContain("are incomplete");
   expect(await fetchStatuses()).toBe("200 401 200 401");
 });
