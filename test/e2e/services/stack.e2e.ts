@@ -329,7 +329,7 @@ test("starts a stack in `depends_on` order", async () => {
     const failed = await deploy(3);
     expect(failed.code).toBe(1);
     expect(failed.stderr).toContain("order_migrate did not converge");
-    expect(failed.stderr).toMatch(/^order_app .* not (created|deployed)$/m);
+    expect(failed.stderr).toContain("Stack order was rolled back to revision 1");
     expect(await waitForContainers("order_app", 1)).toEqual([app]);
   } finally {
     await docker("m1", "stack", "rm", "order");
