@@ -108,8 +108,8 @@ const featureExceptions = [
   "manager/volume/move-checks.ts",
   "manager/volume/standby-transitions.ts",
   "manager/operations/restored-copies.ts",
-  // The warning belongs to the core. Backups only extend it to more volumes, which takes one condition.
-  "manager/volume/anonymous-volumes.ts",
+  // Only the migration knows old rows, whichever feature they belong to.
+  "manager/store/migration/backup-target.ts",
 
   // The checks of access to another stack's data are kept together, whether that data is in a volume or in a backup.
   "manager/authz/rbac/own-data.ts",

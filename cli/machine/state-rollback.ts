@@ -97,7 +97,7 @@ async function planAndConfirm(request: StateRollback, managers: readonly Machine
   throwIfProblems(
     last.losses
       .filter((loss) => !first.losses.includes(loss))
-      .map((loss) => `the cluster has changed meanwhile (${loss}). Run the command again`),
+      .map((loss) => `the cluster has changed in the meantime (${loss}). Run the command again`),
   );
   return last.steps;
 }

@@ -126,21 +126,12 @@ export interface AttachmentRequest {
    * container's networks.
    */
   readonly Networks: readonly NetworkAttachmentConfig[];
-  /** Always empty. `Bindings` has replaced this field. */
-  readonly Ports: readonly AttachedPort[];
   readonly Bindings?: readonly PortBinding[];
   /** Whether the container is about to start or remains stopped. See the "attach" command. */
   readonly Phase?: "start" | "stopped";
 }
 
 /** A port that is published only on the container's node. */
-export interface AttachedPort {
-  readonly Protocol: PortConfig["Protocol"];
-  readonly TargetPort: number;
-  /** The port on the host, or 0 to let the managers choose a port. */
-  readonly PublishedPort: number;
-}
-
 export interface Attachment {
   readonly id: ServiceId;
   readonly taskId: TaskId;

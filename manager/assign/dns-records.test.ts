@@ -126,7 +126,7 @@ describe("a running task whose node is down", () => {
 
   test.each([
     ["max=1", false],
-    ["volume=data", true],
+    ["volume=data max=1", true],
     ["skein.on-lost=keep", true],
   ])("keeps only its DNS records next to a ready replica, unless it is interchangeable (%s: %s)", (option, isKept) => {
     const task = createOnWorkers(`replicas=2 ${option}`);

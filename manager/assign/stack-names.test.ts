@@ -44,6 +44,7 @@ function create(
   const { results } = script.world.mustRun({
     kind: "createService",
     ...(isLimited && { caller: { name: "ci", role: "deploy", stacks: [stack] } }),
+    by: "ann",
     accept: ["*"],
     composeFile,
     spec: parseServiceSpec({ Name, Labels, TaskTemplate, ...rest }),

@@ -74,6 +74,9 @@ beforeAll(async () => {
 });
 afterAll(() => singleManager.close());
 
+/** The setup removes a node, which replaces the token. */
+const getWorkerToken = () => singleManager.manager.store.state.cluster().joinTokens.worker;
+
 test("the rule table lists every served RPC, and no other RPCs", () => {
   expect(methods.map(({ path }) => path).sort()).toEqual(Object.keys(allowedCallers).sort());
   expect(allowedCallers).toEqual(expectedRules);
@@ -126,14 +129,14 @@ test("rejects an unauthenticated caller before parsing the request", async () =>
   const request = { request: "-----BEGIN CERTIFICATE REQUEST-----".padEnd(20_000), token: "" };
   const settings = { address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
   await expect(callOnce(authority.issue, request, settings)).rejects.toThrow("a join token or a valid certificate");
-  await expect(callOnce(authority.issue, { ...request, token: "w" }, settings)).rejects.toThrow(
+  await expect(callOnce(authority.issue, { ...request, token: getWorkerToken() }, settings)).rejects.toThrow(
     "certificate request: it has 20000 characters; at most 4096 are allowed",
   );
 });
 
 test("applies a smaller message size limit to callers without a certificate", async () => {
   const settings = { address, signal: AbortSignal.timeout(10_000) };
-  const request = { request: "x".repeat(limits.anonymousMessageBytesMax), token: "w" };
+  const request = { request: "x".repeat(limits.anonymousMessageBytesMax), token: getWorkerToken() };
   const details = (credentials: grpc.ChannelCredentials) =>
     callOnce(authority.issue, request, { ...settings, credentials });
   await expect(details(callerKinds.nobody())).rejects.toThrow("Received message larger than max");

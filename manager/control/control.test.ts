@@ -75,8 +75,7 @@ test.each<[string, Partial<NetworkSpec>, string]>([
 
 test("attaches a standalone container only if the network is attachable", () => {
   const harness = new TestLeader();
-  const attach = (Target: string) =>
-    outcome(harness, { kind: "attach", nodeId: asId("m1"), networks: [{ Target }], ports: [] });
+  const attach = (Target: string) => outcome(harness, { kind: "attach", nodeId: asId("m1"), networks: [{ Target }] });
   harness.mustRun({ kind: "createNetwork", spec: networkSpec("closed", []) });
   harness.mustRun({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
   expect(attach("closed")).toBe("403 network closed not manually attachable");
@@ -88,7 +87,7 @@ test("gives a standalone container its requested address if that address is free
   const harness = new TestLeader();
   harness.mustRun({ kind: "createNetwork", spec: networkSpec("open", ["attachable", "subnet=10.9.0.0/24"]) });
   const attach = (Address: string) =>
-    outcome(harness, { kind: "attach", nodeId: asId("m1"), networks: [{ Target: "open", Address }], ports: [] });
+    outcome(harness, { kind: "attach", nodeId: asId("m1"), networks: [{ Target: "open", Address }] });
   expect(attach("10.9.0.77")).toMatchObject({ warnings: [] });
   expect([...harness.state.tasks()].flatMap((task) => task.attachments)).toMatchObject([{ address: "10.9.0.77/24" }]);
   expect(attach("10.9.0.77")).toBe("409 address 10.9.0.77 of network open is already in use");
@@ -102,7 +101,7 @@ test("names the standalone container that blocks a network's removal", () => {
   harness.mustRun({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
   const { id } = assertPresent(harness.state.networkByName("open"), "the network");
   const networks = [{ Target: id, Aliases: ["guest"] }];
-  harness.mustRun({ kind: "attach", nodeId: asId("m1"), networks, ports: [] });
+  harness.mustRun({ kind: "attach", nodeId: asId("m1"), networks });
   const removed = outcome(harness, { kind: "removeNetwork", id });
   expect(removed).toContain("network open is in use by container guest on node m1");
 });

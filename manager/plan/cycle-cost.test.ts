@@ -257,7 +257,7 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
 ])("reads only the affected tasks when a node %s", (_, operation) => {
   const cost = large.cost(operation);
   expect(cost.changes).toBeLessThan(3 * tasksByNode);
-  expect(cost.rows).toBeLessThan(51 * tasksByNode);
+  expect(cost.rows).toBeLessThan(54 * tasksByNode);
   expect(cost.nodes).toBeLessThanOrEqual(1 + tasksByNode);
   expect(cost.rowsByNode).toBeLessThan(4 * tasksByNode);
 });

@@ -21,9 +21,13 @@ beforeEach(() => {
   while (script.world.mint() !== "id40");
 });
 
-test("changes nothing when taking over from a leader of the previous version", () => {
+test("changes no service or task when taking over from a leader of the previous version", () => {
   script.world.state = restoreState(changes, 53);
-  expect(script.world.changeLeader().changes.map(({ change }) => change.table)).toEqual(["cluster"]);
+  expect(script.world.changeLeader().changes.map(({ change }) => change.table)).toEqual([
+    "cluster",
+    "volume",
+    "replica",
+  ]);
   expect(script.run("leader")).toBe("no change");
   expect(script.run("tasks").match(/running on/g)).toHaveLength(11);
 });

@@ -10,6 +10,7 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { isEncrypted } from "../../model/network/encryption.ts";
 import type { Node } from "../../model/node/node.ts";
+import { hasOlderVersion } from "../../model/node/version.ts";
 import { getRequestedService, getServingService, listActiveSpecs } from "../../model/release/hold.ts";
 import { tolerateInvalidSpec } from "../../model/service/invalid-spec.ts";
 import type { Service, TaskConfig } from "../../model/service/service.ts";
@@ -32,6 +33,7 @@ export const indexes = {
     /** The block number of the node. Node indexes are grouped into blocks of 256. */
     block: (node: Node) => `${node.slice >>> 8}`,
     ingress: (node: Node) => (isSelectedForIngress(node) ? "selected" : undefined),
+    version: (node: Node) => (hasOlderVersion(node.description) ? "older" : undefined),
   },
   service: {
     name: (service: Service) => (service.removedAt === undefined ? nameKey(service.spec.Name) : undefined),

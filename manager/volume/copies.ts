@@ -6,7 +6,7 @@ import { isGlobal } from "../../model/cluster/replica.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getVolumeStoreId, isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
-import { volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getRequestedService, getServingService, listActiveSpecs } from "../../model/release/hold.ts";
@@ -39,7 +39,7 @@ import { getVolumeIds } from "../../model/volume/volume-ids.ts";
  */
 export function followsVolumes(service: Service): boolean {
   const { spec } = getServingService(service);
-  return spec.Labels[volumeAffinityLabel] !== "off" && !isGlobal(spec);
+  return getServiceSettings(spec).hasVolumeAffinity && !isGlobal(spec);
 }
 
 /**
@@ -194,7 +194,8 @@ export function getNextTask({ id, spec }: ConfiguredService, slot: number): Temp
 /** Like `getNextTask`, with the anonymous volumes that the slot owns. A slot that returns gets them back. */
 export function getSlotTask(view: View, service: ConfiguredService, slot: number): TemplateTask & MountingTask {
   const { id, spec } = service;
-  const replica = keepsAnonymousVolumes(spec) ? view.replica(id, slot) : undefined;
+  const row = view.replica(id, slot);
+  const replica = row !== undefined && keepsAnonymousVolumes(spec) ? row : undefined;
   const anonymousVolumes = [...(replica?.mounts ?? []), ...(replica?.released ?? [])]
     .filter(({ kind, target }) => kind === "anonymous" && isKeptTarget(target, spec.TaskTemplate, spec.Labels))
     .filter(({ target }, index, all) => all.findIndex((other) => other.target === target) === index)

@@ -10,7 +10,7 @@ import type {
 } from "../node/node.ts";
 import type { ComposeOrigin } from "../service/compose-origin.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
-import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "../service/spec.ts";
+import type { NetworkAttachmentConfig, ServiceSpec } from "../service/spec.ts";
 import type { PortBinding } from "../task/standalone.ts";
 import type { Caller, Grant, SessionRequest } from "./access.ts";
 import type { DeniedRequest } from "./audit.ts";
@@ -105,9 +105,6 @@ export type CoreCommand =
       readonly nodeId: NodeId;
       /** The container's networks in order, each with the container's DNS aliases on that network. */
       readonly networks: readonly NetworkAttachmentConfig[];
-      /** Used only without `bindings`. These ports stay reserved while the container is stopped. */
-      readonly ports: readonly PortConfig[];
-      /** Nodes send this field instead of `ports`. */
       readonly bindings?: readonly PortBinding[];
       /**
        * "start": the container is about to start. "stopped": the container is not running, so the check for conflicts

@@ -10,6 +10,7 @@ import { getMinAvailable, requiresAllReplicas } from "./min-available.ts";
 import { parseSchedule, type Schedule } from "./schedule.ts";
 import { type BackOff, type NodeLossPolicy, parseBackOff, parseNodeLossPolicy, rebalanceLabel } from "./service.ts";
 import { isStopped } from "./stopped.ts";
+import { volumeAffinityLabel } from "./volume-affinity.ts";
 
 /**
  * Returns the settings that are configured through a service's labels. Specs are immutable, so each label is parsed on
@@ -54,6 +55,10 @@ class ServiceSettings {
   /** Whether the service is rebalanced automatically when a node joins or returns. */
   get isAutoRebalanced(): boolean {
     return this.#memoize("isAutoRebalanced", this.#spec.Labels[rebalanceLabel] === "auto");
+  }
+  /** False if a task may start on a node without its replica's data. */
+  get hasVolumeAffinity(): boolean {
+    return this.#memoize("hasVolumeAffinity", this.#spec.Labels[volumeAffinityLabel] !== "off");
   }
   get usesIpv6Relay(): boolean {
     return this.#memoize("usesIpv6Relay", usesIpv6Relay(this.#spec.Labels));

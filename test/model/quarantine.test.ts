@@ -87,13 +87,6 @@ test("creates networks when a node's stored network list is corrupt", () => {
   expect(leader.log).toEqual([]);
 });
 
-test("publishes ports when a node's stored port list is corrupt", () => {
-  const leader = createLeaderWithCorruptNode({ listening: 7 });
-  leader.mustRun({ kind: "createService", spec: serviceSpec("web", ["port=8080:80"]) });
-  expect(getPlaces(leader, "web")).toHaveLength(1);
-  expect(leader.log).toEqual([]);
-});
-
 test("leaves a quarantined service unchanged until it is updated", () => {
   const world = cluster();
   for (const name of ["bad", "good"]) world.mustRun({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });

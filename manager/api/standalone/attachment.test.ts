@@ -16,9 +16,12 @@ function manager(gateway: { readonly gatewayAddress?: string } = { gatewayAddres
   return fake;
 }
 
-const document = { Networks: [{ Target: "shop", Aliases: ["db"] }], Ports: [{ TargetPort: 80, PublishedPort: 8080 }] };
+const document = {
+  Networks: [{ Target: "shop", Aliases: ["db"] }],
+  Bindings: [{ TargetPort: 80, PublishedPort: 8080 }],
+};
 
-test("requests an attachment for the calling node and publishes its ports only in host mode", async () => {
+test("requests an attachment for the calling node, with its port bindings", async () => {
   const fake = manager();
   expect(await attach(fake, node, { document, signal })).toEqual({
     id: createdId.id,
@@ -29,7 +32,7 @@ test("requests an attachment for the calling node and publishes its ports only i
       kind: "attach",
       nodeId: node,
       networks: [{ Target: shopId, Aliases: ["db"] }],
-      ports: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" }],
+      bindings: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080 }],
     },
   ]);
 });

@@ -15,7 +15,7 @@ import {
 import { getServingService } from "../../../model/release/hold.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
-import type { AttachedPort, AttachmentRequest, ManagerBackend } from "../backend.ts";
+import type { AttachmentRequest, ManagerBackend } from "../backend.ts";
 import { findNetwork } from "../rows.ts";
 import { checkBinding } from "./port-bindings.ts";
 
@@ -29,14 +29,12 @@ export async function attach(
   nodeId: NodeId,
   { document, signal }: { readonly document: unknown; readonly signal: AbortSignal },
 ): Promise<{ readonly id: string; readonly taskId: string }> {
-  const { Networks, Ports, Id, Container, Bindings, Phase } = readDocument(attachmentRequestSchema, document);
+  const { Networks, Id, Container, Bindings, Phase } = readDocument(attachmentRequestSchema, document);
   const networks = Networks.map((network) => ({ ...network, Target: findNetwork(manager.view(), network.Target).id }));
-  const ports = Ports.map((port) => ({ ...port, PublishMode: "host" }) as const);
   const command = {
     kind: "attach",
     nodeId,
     networks,
-    ports,
     ...(Bindings && { bindings: Bindings }),
     ...(Phase && { phase: Phase }),
   } as const;
@@ -111,12 +109,6 @@ const attachmentRequestSchema = objectSchema<AttachmentRequest>(
         { defaults: { Target: "" } },
       ),
     ),
-    Ports: list(
-      objectSchema<AttachedPort>(
-        { Protocol: choice("tcp", "udp", "sctp"), TargetPort: count, PublishedPort: count },
-        { defaults: { Protocol: "tcp", TargetPort: 0, PublishedPort: 0 } },
-      ),
-    ),
   },
-  { defaults: { Networks: [], Ports: [] } },
+  { defaults: { Networks: [] } },
 );

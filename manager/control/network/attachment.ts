@@ -66,11 +66,11 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
       Runtime: "attachment",
     },
     Mode: { Replicated: { Replicas: 1 } },
-    EndpointSpec: { Mode: "dnsrr", Ports: bindings === undefined ? command.ports : [] },
+    EndpointSpec: { Mode: "dnsrr", Ports: [] },
   } as const;
   const created = createService(draft, { kind: "createService", spec }, context);
   const service = requireRow(draft, "service", created.id ?? "");
-  draft.put("service", { ...service, attachedTo: node.id, ...(bindings && { standalone: { bindings } }) });
+  draft.put("service", { ...service, attachedTo: node.id, standalone: { bindings: bindings ?? [] } });
   return created;
 }
 

@@ -20,7 +20,7 @@ function cluster() {
   const networks = [{ Target: network, DriverOpts: { [requestOption]: "{}" } }];
   /** Creates a container, as a node does for `docker create`. */
   const create = (part: Partial<Attach> = { bindings: [], phase: "stopped" }) => {
-    const command: Attach = { kind: "attach", nodeId, networks, ports: [], ...part };
+    const command: Attach = { kind: "attach", nodeId, networks, ...part };
     const id = asId<"service">((submit(command) as { id: string }).id);
     const task = () => [...harness.state.tasksOfService(id)][0];
     const report = (more: Partial<TaskReport>) => {
@@ -79,14 +79,4 @@ test("limits the number of addresses reserved for stopped containers", () => {
   for (let count = 0; count < limits.stoppedContainersPerNodeMax + 5; count += 1) create();
   expect([...harness.state.tasks()]).toHaveLength(limits.stoppedContainersPerNodeMax + 1);
   expect(running.task()).toBeDefined();
-});
-
-test("publishes the ports of a container only while it is running", () => {
-  const { create, network } = cluster();
-  const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
-  expect(container.ports()).toEqual([8080]);
-  container.report({ isStopped: true });
-  expect(container.ports()).toEqual([]);
-  container.report({ isStopped: false });
-  expect(container.ports()).toEqual([8080]);
 });

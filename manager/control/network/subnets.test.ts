@@ -93,7 +93,7 @@ test("--ip6 also assigns the corresponding IPv4 address", () => {
   create(harness, [], { Name: "plain" });
   const nodeId = assertPresent([...harness.state.nodes()][0], "a node").id;
   const attach = (wanted: Partial<NetworkAttachmentConfig>): string =>
-    submit(harness, { kind: "attach", nodeId, networks: [{ Target: "net", ...wanted }], ports: [] });
+    submit(harness, { kind: "attach", nodeId, networks: [{ Target: "net", ...wanted }] });
   attach({ IPv6Address: "fd00::10" });
   expect(addresses(harness)).toEqual(["10.0.1.16/24 fd00::10/64"]);
   expect(() => attach({ IPv6Address: "fd00::10" })).toThrow("already in use");
@@ -108,7 +108,7 @@ test.each(["overlay", "macvlan"])("rejects --ip with an auxiliary address of a %
   create(harness, [{ Subnet: "10.9.0.0/24", AuxiliaryAddresses: { printer: "10.9.0.7" } }], { Driver });
   const nodeId = assertPresent([...harness.state.nodes()][0], "a node").id;
   const networks = [{ Target: "net", Address: "10.9.0.7" }];
-  expect(() => submit(harness, { kind: "attach", nodeId, networks, ports: [] })).toThrow("already in use");
+  expect(() => submit(harness, { kind: "attach", nodeId, networks })).toThrow("already in use");
 });
 
 test.each([

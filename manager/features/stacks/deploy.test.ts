@@ -330,11 +330,12 @@ describe("check", () => {
   });
 
   test("returns the warnings of later steps for a dry run and for a deploy", async () => {
-    const file = { api: `${route} skein.http.allow=10.0.0.0/8`, web: `after=api ${route} skein.http.path=/open` };
+    await cluster.deploy({ api: "", web: `after=api ${route}` });
+    const file = { api: "image=api:2", web: "after=api" };
     const { index } = cluster.world.state;
     const { Warnings } = await cluster.admin.deploy(file, { DryRun: true });
     expect(cluster.world.state.index).toBe(index);
-    expect(Warnings.join()).toContain("a.test/open is not protected");
+    expect(Warnings.join()).toContain("Removing route");
     expect((await cluster.admin.deploy(file)).Warnings).toEqual(Warnings);
   });
 

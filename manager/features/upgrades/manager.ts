@@ -1,5 +1,5 @@
 import { precondition } from "../../../base/error.ts";
-import { findUnsupportedWork, hasOlderVersion } from "../../../model/node/version.ts";
+import { findUnsupportedWork } from "../../../model/node/version.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -17,9 +17,7 @@ export const managerFeature: ManagerFeature = { commands: {}, checkService: requ
 function requireUpgradedNodes(draft: Draft, spec: ServiceSpec, check: ServiceCheck): readonly string[] {
   const { service, isRollback, context } = check;
   if (service === undefined || isRollback === true) return [];
-  const olderNodes = [...draft.nodes()].filter(
-    ({ status, description }) => status.state === "ready" && hasOlderVersion(description),
-  );
+  const olderNodes = draft.find("node", "version", "older").filter(({ status }) => status.state === "ready");
   if (olderNodes.length === 0 || isSame(getRequestedService(service).spec.TaskTemplate, spec.TaskTemplate)) return [];
   const assigner = new Assigner(() => draft, context.features);
   for (const task of draft.tasksOfService(service.id)) {

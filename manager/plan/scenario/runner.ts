@@ -80,7 +80,6 @@ export class ScenarioRunner {
         kind: "attach",
         nodeId: asId(node),
         networks: [{ Target: this.#network(network).id, Aliases }],
-        ports: [],
       }),
     network: (name = "", ...args) => this.#command({ kind: "createNetwork", spec: networkSpec(name, args) }),
     netrm: (name = "") => this.#command({ kind: "removeNetwork", id: this.#network(name).id }),

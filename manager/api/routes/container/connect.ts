@@ -203,7 +203,6 @@ function attach(
 ): Promise<Attachment> {
   const request: AttachmentRequest = {
     Networks,
-    Ports: [],
     ...(Id === undefined ? { Container: container.id } : { Id }),
     ...(!container.isRunning && { Phase: "stopped" }),
   };

@@ -69,7 +69,6 @@ test("configures a container's network in the same way as a task's network", asy
   expect(endpoint.node.attached).toEqual([
     {
       Networks: [{ Target: "shop", Aliases: ["box", "db"], DriverOpts: { "skein.request": '{"Aliases":["db"]}' } }],
-      Ports: [],
       Bindings: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080 }],
       Phase: "stopped",
     },
@@ -136,7 +135,7 @@ const publishing = (PortBindings: object) => ({ HostConfig: { NetworkMode: "shop
 test("passes the port range and the HostIp of a binding", async () => {
   await run(publishing({ "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8000-8010" }] }));
   expect(endpoint.node.attached).toMatchObject([
-    { Ports: [], Bindings: [{ PublishedPort: 8000, LastPublishedPort: 8010, HostIps: ["127.0.0.1"] }] },
+    { Bindings: [{ PublishedPort: 8000, LastPublishedPort: 8010, HostIps: ["127.0.0.1"] }] },
   ]);
 });
 
@@ -159,9 +158,7 @@ test("uses an engine network for the default route and published ports when the 
     HostConfig: { ...onShop.HostConfig, NetworkMode: "mine" },
     NetworkingConfig: { EndpointsConfig },
   });
-  expect(endpoint.node.attached).toMatchObject([
-    { Networks: [{ Target: "shop", Aliases: ["box"] }], Ports: [], Bindings: [] },
-  ]);
+  expect(endpoint.node.attached).toMatchObject([{ Networks: [{ Target: "shop", Aliases: ["box"] }], Bindings: [] }]);
   const [created, onSwarm, gateway] = endpoint.engine.bodies.map((text): unknown => JSON.parse(text));
   expect(created).toMatchObject({
     HostConfig: { NetworkMode: "mine", PortBindings: onShop.HostConfig.PortBindings, Dns: ["10.200.1.1"] },

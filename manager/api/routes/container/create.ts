@@ -139,7 +139,6 @@ async function attachToSwarm(
       const Target = targets.get(connection.network);
       return Target === undefined ? [] : [{ Target, ...toAttachmentRequest(connection, call.query.get("name")) }];
     }),
-    Ports: [],
     Bindings,
     Phase: "stopped",
   };

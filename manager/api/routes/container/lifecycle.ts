@@ -82,10 +82,7 @@ async function reserveAttachment(
       // "stopped" report that arrived late would therefore cancel the reservation, and the node would never receive the
       // ports.
       if (request.Id !== undefined) await context.node.reportContainer(toContainerKey(container));
-      return await context.node.attach(
-        { ...request, Ports: [], Phase: "start", ...(Bindings && { Bindings }) },
-        signal,
-      );
+      return await context.node.attach({ ...request, Phase: "start", ...(Bindings && { Bindings }) }, signal);
     });
   if (attachedTask !== undefined && !lacksStaticAddress(attachedTask)) {
     try {

@@ -209,7 +209,7 @@ describe("history", () => {
 
   test("shows which services a failed deploy has reached", async () => {
     await cluster.deploy({ api: "", web: "after=api" });
-    await cluster.deploy({ api: "image=api:missing", web: "after=api image=web:2" });
+    await cluster.deploy({ api: "image=api:missing onfail=pause", web: "after=api image=web:2" });
     expect(await cluster.admin.listRevisions()).toMatchObject([
       { Running: ["shop_web"] },
       { Changed: ["shop_api"], Running: [] },

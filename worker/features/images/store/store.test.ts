@@ -7,7 +7,6 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { SkeinError } from "../../../../base/error.ts";
 import { getEngineImageName } from "../../../../model/image/engine-name.ts";
 import { blobDownloadChannel, blobUploadChannel } from "../../../../model/image/node-protocol.ts";
-import type { SelfItem } from "../../../../model/task/assignment.ts";
 import { ImageCleaner } from "../../../io/images/cleaner.ts";
 import { until } from "../../../io/test/harness.ts";
 import { taskWith } from "../../../test/sample.ts";
@@ -363,11 +362,11 @@ describe("garbage collection", () => {
     expect(node.store.bytes).toBe(base.length);
   });
 
-  test("deletes no blobs until it has received assignments from a leader that supports the image store", async () => {
+  test("deletes no blobs until it has received assignments", async () => {
     await node.hold(v1);
     await node.restart();
     expect(await collectAfter(gracePeriodMs)).toEqual([true, true, false]);
-    node.store.update(new Map([["self", { kind: "self" } as SelfItem]]));
+    node.store.update(new Map());
     expect(await collectAfter(gracePeriodMs)).toEqual([true, true, false]);
     node.assign();
     expect(await collectAfter(gracePeriodMs)).toEqual([false, false, false]);
