@@ -71,7 +71,10 @@ function formatFile(routes: readonly Route[], version: number, pick: Pick): stri
 function isProtectedIn(routes: readonly Route[], url: string): boolean {
   const matches = (host: string) =>
     routes.filter((route) => route.host === host && url.slice("a.test".length).startsWith(route.path));
-  return [...matches("*.test"), ...matches(url.slice(0, "a.test".length))].at(-1)?.isProtected === true;
+  const chain = [...matches("*.test"), ...matches(url.slice(0, "a.test".length))];
+  // The last route serves the URL, and inherits from the routes that match its own path.
+  const servingPath = chain.at(-1)?.path ?? "";
+  return chain.some(({ path, isProtected }) => isProtected && servingPath.startsWith(path));
 }
 
 /** A route without tasks counts too, because its tasks can start at any moment. */
@@ -125,6 +128,8 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 50])(
         "-d",
         "--resolve-image=never",
         "--prune",
+        // Some files open a URL on purpose.
+        "--yes",
         "shop",
       );
       history.push(`${stdout}${stderr}failing: ${failing}`);
@@ -140,8 +145,9 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 50])(
       }
       cluster.runTasks();
       // The managers close a URL that was public before when the revision reaches its service.
-      if (exitCode === 0 && cluster.world.state.stack("shop")?.revisions.at(-1)?.state === "succeeded")
-        guarded = intended;
+      // The last revision can also be the automatic rollback of this deploy.
+      const latest = cluster.world.state.stack("shop")?.revisions.at(-1);
+      if (latest?.state === "succeeded" && stdout.includes(`Deploying revision ${latest.number} `)) guarded = intended;
       check();
       if (exitCode === 0 && step === 1) {
         history.push(`roll back ${name}`);

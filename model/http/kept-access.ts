@@ -86,9 +86,14 @@ export function listExposedRoutes(
   others: readonly Labels[],
 ): readonly { readonly source: LabeledRoute; readonly hosts: readonly string[] }[] {
   const [own, otherRoutes] = [listLabeledRoutes(failed), others.flatMap(listLabeledRoutes)];
-  const urls = listWeakenedUrls(own, listLabeledRoutes(restored), otherRoutes).filter(
-    ({ host, path, source, fallback }) => own.includes(source) && !hasUrl(fallback.route, host, path),
-  );
+  const urls = listWeakenedUrls(own, listLabeledRoutes(restored), otherRoutes).flatMap((url) => {
+    const { host, path, source, fallback } = url;
+    if (!own.includes(source)) return [];
+    if (!hasUrl(fallback.route, host, path)) return [url];
+    // A route of another service has inherited the restriction, so the route above it must stay.
+    const inherits = otherRoutes.includes(fallback) && !hasUrl(source.route, host, path);
+    return inherits ? source.route.hosts.map((each) => ({ ...url, host: each, path: source.route.path })) : [];
+  });
   return own.flatMap((source) => {
     const urlsByPath = Map.groupBy(
       urls.filter((url) => url.source === source),
@@ -96,7 +101,7 @@ export function listExposedRoutes(
     );
     return [...urlsByPath].map(([path, group]) => ({
       source: { labels: failed, route: { ...source.route, path } },
-      hosts: group.map(({ host }) => host),
+      hosts: [...new Set(group.map(({ host }) => host))],
     }));
   });
 }

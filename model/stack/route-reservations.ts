@@ -23,16 +23,19 @@ export function* listReservations(
   specs: readonly OrderedSpec[],
   existing: readonly NamedLabels[],
 ): Pausable<readonly ReservationSpec[]> {
-  const before = new RouteIndex(yield* listNamedRoutes(existing.filter((spec) => !isReservation(spec))));
+  const oldRoutes = yield* listNamedRoutes(existing.filter((spec) => !isReservation(spec)));
+  const before = new RouteIndex(oldRoutes);
   const routes = yield* listNamedRoutes(specs);
   const after = new RouteIndex(routes);
   const settings = indexAccessSettings(routes);
   const isExposed = (source: NamedRoute, host: string, path: string): boolean => {
     const serving = after.find(host, path);
-    // A new route of another service would be public until the route exists from which it inherits.
+    // A route of another service would be public until the route exists from which it inherits.
     if (serving !== undefined && serving !== source && serving.name !== source.name) {
       const inherits = [...findAccessSources(settings, serving, host).values()].includes(source);
-      return inherits && before.find(host, source.route.path) === undefined;
+      const isSource = (old: NamedRoute): boolean =>
+        old.name === source.name && old.route.path === source.route.path && isProtected(old);
+      return inherits && !before.listMatches(host, source.route.path).some(isSource);
     }
     if (serving !== source) return false;
     const current = before.find(host, path);
@@ -42,14 +45,22 @@ export function* listReservations(
     if (current?.name === source.name && hasUrl(current.route, host, path) && isProtected(current)) return false;
     return after.listMatches(host, path).some((other) => other.name !== source.name && isLessRestricted(other, source));
   };
+  // A protected route and a public route can both go away, as in the rollback of the deploy that added them.
+  const isRetiredFirst = (source: NamedRoute, host: string, path: string): boolean =>
+    after.find(host, path) === undefined &&
+    before.listMatches(host, path).some((other) => other.name !== source.name && isLessRestricted(other, source));
   const exposed: NamedRoute[] = [];
-  for (const source of routes.filter(isProtected))
-    for (const { host, path } of after.listUrls(source.route)) {
-      yield;
-      if (!isExposed(source, host, path)) continue;
-      exposed.push(source);
-      break;
-    }
+  for (const [sources, index, needsReservation] of [
+    [routes, after, isExposed],
+    [oldRoutes, before, isRetiredFirst],
+  ] as const)
+    for (const source of sources.filter(isProtected))
+      for (const { host, path } of index.listUrls(source.route)) {
+        yield;
+        if (!needsReservation(source, host, path)) continue;
+        exposed.push(source);
+        break;
+      }
   const exposedByName = Map.groupBy(exposed, ({ name }) => name);
   return yield* flatMapPausably(specs, (spec) => {
     const own = exposedByName.get(spec.Name);
@@ -72,14 +83,20 @@ export function toReservation(
   { Name, Labels, TaskTemplate }: OrderedSpec,
   routes: readonly LabeledRoute[],
 ): ReservationSpec {
-  const copiedLabels = routes.flatMap(({ route }) =>
-    (["host", "path", "port", "tls"] as const).map((key) => getRouteLabel(route.name, key)),
-  );
+  const routeLabels = routes.flatMap(({ labels, route }, index) => {
+    // A route of the previous spec can have the name of a new route.
+    const name = labels === Labels ? route.name : `retired-${index}`;
+    const copied = (["host", "path", "port", "tls"] as const).flatMap((key) => {
+      const value = labels[getRouteLabel(route.name, key)];
+      return value === undefined ? [] : [[getRouteLabel(name, key), value]];
+    });
+    return [...copied, [getRouteLabel(name, "maintenance"), "true"]];
+  });
   return {
     Name: getReservationName(Name),
     Labels: Object.fromEntries([
-      ...Object.entries(Labels).filter(([label]) => [stackLabel, imageLabel, ...copiedLabels].includes(label)),
-      ...routes.map(({ route }) => [getRouteLabel(route.name, "maintenance"), "true"]),
+      ...Object.entries(Labels).filter(([label]) => [stackLabel, imageLabel].includes(label)),
+      ...routeLabels,
     ]),
     TaskTemplate: {
       ContainerSpec: { Image: TaskTemplate.ContainerSpec.Image },

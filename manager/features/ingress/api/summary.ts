@@ -143,6 +143,7 @@ function listOptions(
   inherited: Inheritance | undefined,
 ): readonly (readonly [key: string, value: string])[] {
   return listedKeys.flatMap((key) => {
+    if (key === "maintenance" && inherited?.isClosed === true) return [[key, "true"] as const];
     const accessKey = accessKeys.find((each) => each === key);
     const source = (accessKey && inherited?.sources.get(accessKey)) ?? { labels: spec.Labels, route };
     const value = source.labels[getRouteLabel(source.route.name, key)];
