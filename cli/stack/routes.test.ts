@@ -374,7 +374,13 @@ test.each([
     "its service takes over the host from a public route",
     [createService("web", publicRoute), createService("intranet", adminRoute)],
     [createService("intranet", privateRoute), createService("web", `${publicRoute}, path: /blog`)],
-    ["Updating service shop_web", "Updating service shop_intranet"],
+    // The reservation of intranet closes /blog until the route exists from which /blog inherits.
+    [
+      "Creating service shop_intranet",
+      "Updating service shop_web",
+      "Updating service shop_intranet",
+      "Removing service shop_intranet",
+    ],
   ],
 ])("keeps a path protected during a deploy when %s", async (_, before, after, steps) => {
   await deploy(createStack(...before));
