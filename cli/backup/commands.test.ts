@@ -104,102 +104,25 @@ test("`service recover` shows the backup's age, and then restores the displayed 
   ]);
 });
 
-test("`backup restore` succeeds while a failed release command holds an update", async () => {
-  const Spec = { Name: "db", Mode: { Replicated: { Replicas: 1 } }, TaskTemplate: {} };
-  const UpdateStatus = { State: "paused", Phase: "release_failed", StartedAt: "2026-03-01T11:00:00Z" };
-  const service = { ID: "s1", Spec, PreviousSpec: Spec, UpdateStatus };
+test.each([
+  { Outcome: "converged", exitCode: 0, stderr: /^$/ },
+  { Outcome: "failed", exitCode: 1, stderr: /db.2 failed: boom.*the backup was restored/s },
+])("`backup restore` waits only for the restored replica, and exits with $exitCode", async (item) => {
+  const service = { ID: "s1", Spec: { Name: "db", Mode: { Replicated: { Replicas: 2 } }, TaskTemplate: {} } };
+  const failure = item.exitCode === 1 && { Failure: "task db.2 failed: boom" };
+  const RolloutStatus = { Outcome: item.Outcome, Goal: "running", Done: 1, Desired: 1, Replicas: [], ...failure };
+  const EndedAt = "2026-03-01T12:00:00Z";
   respond({
     restore: { Runs: ["r1"], Plan, Warnings: [] },
-    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 1, State: "complete" },
+    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 2, State: "complete", EndedAt },
     "services/db": service,
-    services: [service],
-    tasks: [{ ServiceID: "s1", Slot: 1, DesiredState: "running", Status: { State: "running" } }],
+    services: [{ ...service, RolloutStatus }],
   });
-  const outcome = await skein(["backup", "restore", "db"], { host: stub.host, directory });
-  expect(outcome).toMatchObject({ exitCode: 0, stderr: "" });
+  const outcome = await run("backup restore --yes --slot 2 db");
+  expect(outcome).toMatchObject({ exitCode: item.exitCode, stderr: expect.stringMatching(item.stderr) });
   expect(outcome.stdout).toMatch(/The backup contains volume data\.\nThe restore replaces data on w2/);
-});
-
-test("`backup restore` fails if the task exits soon after it has started with the restored data", async () => {
-  const TaskTemplate = { RestartPolicy: { Condition: "none" } };
-  const service = { ID: "s1", Spec: { Name: "db", Mode: { Replicated: { Replicas: 1 } }, TaskTemplate } };
-  const task = { ServiceID: "s1", Slot: 1, DesiredState: "running", Status: { State: "running" } };
-  respond({
-    restore: { Runs: ["r1"], Plan, Warnings: [] },
-    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 1, State: "complete" },
-    "services/db": service,
-    services: [service],
-    tasks: [task],
-  });
-  let time = 0;
-  const now = (): number => {
-    if (stub.requests.some(({ call }) => call.includes("/tasks")))
-      Object.assign(task, { DesiredState: "shutdown", Status: { State: "failed", Err: "task: non-zero exit (1)" } });
-    time += 1_000;
-    return time;
-  };
-  expect(await skein(["backup", "restore", "db"], { host: stub.host, directory, now })).toMatchObject({
-    exitCode: 1,
-    stderr: expect.stringContaining("does not keep running with the restored data"),
-  });
-});
-
-test.each([
-  { restored: "running", other: "pending", exitCode: 0 },
-  { restored: "complete", other: "running", exitCode: 1 },
-])("`backup restore` exits with $exitCode if the restored replica is $restored and another is $other", async (item) => {
-  const TaskTemplate = { RestartPolicy: { Condition: "on-failure" } };
-  const service = { ID: "s1", Spec: { Name: "db", Mode: { Replicated: { Replicas: 2 } }, TaskTemplate } };
-  const getTask = (Slot: number, State: string) => ({
-    ServiceID: "s1",
-    Slot,
-    DesiredState: "running",
-    Status: { State },
-  });
-  respond({
-    restore: { Runs: ["r1"], Plan, Warnings: [] },
-    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 2, State: "complete" },
-    "services/db": service,
-    services: [service],
-    tasks: [getTask(1, item.other), getTask(2, item.restored)],
-  });
-  const { exitCode, stdout } = await skein(["backup", "restore", "--slot", "2", "db"], { host: stub.host, directory });
-  expect(stdout).toContain("/1 running (replica 2 only)");
-  expect(exitCode).toBe(item.exitCode);
-});
-
-test.each([
-  { createdAt: "2026-03-01T12:00:01Z", exitCode: 1 },
-  { createdAt: "2026-03-01T11:00:00Z", exitCode: 0 },
-])("`backup restore` exits with $exitCode if three tasks from $createdAt have crashed", async (item) => {
-  const service = { ID: "s1", Spec: { Name: "db", Mode: { Replicated: { Replicas: 1 } }, TaskTemplate: {} } };
-  const task = { ServiceID: "s1", Slot: 1, CreatedAt: item.createdAt };
-  const crashed = { ...task, DesiredState: "shutdown", Status: { State: "failed", Err: "task: non-zero exit (1)" } };
-  respond({
-    restore: { Runs: ["r1"], Plan, Warnings: [] },
-    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 1, State: "complete", EndedAt: "2026-03-01T12:00:00Z" },
-    "services/db": service,
-    services: [service],
-    tasks: [{ ...task, DesiredState: "running", Status: { State: "running" } }, crashed, crashed, crashed],
-  });
-  const { exitCode, stderr } = await skein(["backup", "restore", "db"], { host: stub.host, directory });
-  expect([exitCode, stderr.includes("non-zero exit (1)")]).toEqual([item.exitCode, item.exitCode === 1]);
-});
-
-test("`backup restore` ends with the reason when the task cannot start on its drained node", async () => {
-  const service = { ID: "s1", Spec: { Name: "db", Mode: { Replicated: { Replicas: 1 } }, TaskTemplate: {} } };
-  const Err = 'slot 1 has volume data on w2, which is drained; run "skein node update --availability active w2"';
-  respond({
-    restore: { Runs: ["r1"], Plan, Warnings: [] },
-    r1: { ID: "r1", Kind: "restore", Service: "db", Slot: 1, State: "complete" },
-    "services/db": service,
-    services: [service],
-    tasks: [{ ServiceID: "s1", Slot: 1, DesiredState: "running", Status: { State: "pending", Err } }],
-  });
-  const { exitCode, stderr } = await skein(["backup", "restore", "db"], { host: stub.host, directory });
-  expect(exitCode).toBe(1);
-  expect(stderr).toContain(`task db.1 cannot start: ${Err}`);
-  expect(stderr).toContain("the backup was restored");
+  const scope = { id: "s1", ignoresReleaseAndCanary: true, restoredSlot: 2, restoredAt: EndedAt };
+  expect(stub.requests.map(({ call }) => call).join()).toContain(JSON.stringify([scope]));
 });
 
 test("`backup restore` says that a dump replaces the other files in its volume", async () => {

@@ -66,3 +66,20 @@ test("fails a restored slot whose node is drained", () => {
   const lines = "create db volume=data:/data; work; availability m1 drain; work";
   expect(describeAfter(lines, { restoredSlot: 1 }).Failure).toContain("task db.1 cannot start");
 });
+
+test.each([
+  ["1970-01-01T00:00:00Z", "failed"],
+  ["2999-01-01T00:00:00Z", "converged"],
+])("counts only the crashes since a restore at %s", (restoredAt, outcome) => {
+  const crashes = ["a", "b", "c"].map((task) => `report db.1${task}=failed:1; wait 60000; work`).join("; ");
+  expect(describeAfter(`create db; work; ${crashes}; wait 120000`, { restoredSlot: 1, restoredAt }).Outcome).toBe(
+    outcome,
+  );
+});
+
+test("ignores a failed release command only on request", () => {
+  const update = "update db image=db:2 onfail=pause skein.release.command=migrate";
+  const lines = `create db; work; ${update}; work; report db.release-a=failed:1; wait 6000`;
+  expect(describeAfter(lines)).toMatchObject({ Outcome: "failed", ReleaseTaskID: expect.any(String) });
+  expect(describeAfter(lines, { ignoresReleaseAndCanary: true }).Outcome).toBe("converged");
+});

@@ -181,7 +181,6 @@ a DNS server on all addresses:
         environment: { TZ: Europe/Berlin }
         cap_add: [NET_ADMIN]
         mac_address: 02:42:ac:11:00:03
-  warnings: ["services.pihole.mac_address: ignored"]
   means:
     {
       services:
@@ -215,7 +214,6 @@ mail with many ports and one certificate:
         ports: ["25:25", "465:465", "587:587", "993:993"]
         stop_grace_period: 1m
         healthcheck: { test: "ss --listening --tcp | grep -P 'LISTEN.+:smtp' || exit 1", timeout: 3s, retries: 0 }
-  warnings: ["services.mail.domainname: ignored"]
   means:
     {
       services:

@@ -278,8 +278,7 @@ a loopback debug port and a public port:
         ports:
           - "3000:3000"
           - "127.0.0.1:9229:9229"
-  warnings: ["services.app.ports[1]: not published"]
-  means: { services: { app: { ports: [{ published: 3000 }] } } }
+  problem: "services.app.ports[1]: all ports of a service must be published on the same addresses"
 
 a file server with configs:
   compose: |
