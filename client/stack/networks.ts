@@ -44,7 +44,7 @@ export async function fetchReferencedNetworks(api: Api, specs: readonly ServiceS
 }
 
 /** Returns the stack's own networks by name. */
-export async function fetchStackNetworks(api: Api, stack: string): Promise<ReadonlyMap<string, Network>> {
+async function fetchStackNetworks(api: Api, stack: string): Promise<ReadonlyMap<string, Network>> {
   const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
   return new Map((await api.get<readonly Network[]>("/networks", { filters })).map((item) => [item.Name, item]));
 }

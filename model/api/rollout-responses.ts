@@ -28,7 +28,7 @@ export interface RolloutScope {
  * - `failed`: a replica has failed, and will not be restarted.
  * - `crash-loop`: a replica keeps exiting, although none of the other listed services is still starting.
  */
-export type RolloutState = "starting" | "monitoring" | "converged" | "failed" | "crash-loop";
+type RolloutState = "starting" | "monitoring" | "converged" | "failed" | "crash-loop";
 
 /** Everything that a client prints while it waits for a service. */
 export interface RolloutStatus {

@@ -73,7 +73,7 @@ test("shows the log of a failed release command, keeps the old tasks, and reruns
   manager.engine.exit(first, 0);
   await until("the first tasks", async () => listVersions(manager).join() === "VERSION=1,VERSION=1");
 
-  const failing = deploy(manager, 2, release);
+  const failing = deploy(manager, 2, release, "--timeout 0 --atomic=false");
   const second = await waitForRelease(manager);
   manager.engine.print(second, "stderr", "column exists\u001b[2J\n", "2026-01-01T00:00:00.000000000Z");
   manager.engine.exit(second, 3);
