@@ -39,6 +39,8 @@ const limits: readonly RouteLimit[] = [
 
 /** Each update of a proxy processes all URLs of the cluster. This many take about a second of CPU time. */
 const maxUrls = 100_000;
+/** The count reads all routed services. Doing that for each ordinary service would make a large deploy quadratic. */
+const uncheckedUrls = 10;
 
 /**
  * Throws if the spec takes its stack beyond a limit. A stack that 0.1 stored with more than the limit can
@@ -49,8 +51,8 @@ export function requireRoutesWithinLimits(view: IndexedView, spec: ServiceSpec, 
   if (routes.length === 0) return;
   const owner = getQuotaOwner(spec);
   const isSameOwner = (service: Service): boolean => getQuotaOwner(service.spec) === owner;
-  // A service that gains no URL never makes the stack's count grow.
-  if (countUrls(spec) > (own !== undefined && isSameOwner(own) ? countUrls(own.spec) : 0)) {
+  const storedUrls = own !== undefined && isSameOwner(own) ? countUrls(own.spec) : 0;
+  if (countUrls(spec) > Math.max(storedUrls, uncheckedUrls)) {
     const others = view
       .find("service", "trait", "routed")
       .filter((other) => other.id !== own?.id && isSameOwner(other));
