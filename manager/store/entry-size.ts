@@ -27,7 +27,7 @@ export class EntrySize {
     else this.addBytes(countJsonBytes(change.row));
   }
 
-  /** Tolerates missing fields in rows that 0.1 stored. */
+  /** Tolerates missing fields, because a corrupt row must not stop the planning cycle. */
   addTask({ spec, serviceLabels, ports = [], status, restart, genericResources = [] }: TaskSizeFields): void {
     if (!this.#shared.has(spec) || this.#shared.get(spec) !== serviceLabels) {
       this.#shared.set(spec, serviceLabels);

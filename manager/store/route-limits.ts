@@ -43,7 +43,7 @@ const maxUrls = 100_000;
 const uncheckedUrls = 10;
 
 /**
- * Throws if the spec takes its stack beyond a limit. A stack that 0.1 stored with more than the limit can
+ * Throws if the spec takes its stack beyond a limit. A stack that already exceeds the limit can
  * still be updated, but cannot grow.
  */
 export function requireRoutesWithinLimits(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {

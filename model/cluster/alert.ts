@@ -41,8 +41,8 @@ export function listAlertReceivers(view: { alerts(): Iterable<Alert> }): readonl
 
 export interface NotifiedProblem {
   readonly id: string;
-  /** The level and the title of the last alert. Versions up to 0.3 stored no level. */
-  readonly level?: "error" | "warning";
+  /** The level and the title of the last alert. */
+  readonly level: "error" | "warning";
   readonly title: string;
   readonly since: number;
   /** The node whose reports show the problem. The problem is not resolved while that node is down. */

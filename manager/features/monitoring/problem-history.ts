@@ -46,7 +46,7 @@ export class ProblemHistory {
     const isDue = ({ problem, appearedAt, levelChangedAt }: Occurrence): boolean => {
       const last = sent.find(({ id }) => id === problem.id);
       // An alert without a level may have been a warning, and a duplicate is better than a hidden outage.
-      if (last !== undefined) return (last.level ?? "warning") !== problem.level && this.#hasLasted(levelChangedAt);
+      if (last !== undefined) return last.level !== problem.level && this.#hasLasted(levelChangedAt);
       if (this.#hasLasted(appearedAt) || sentToAny.some(({ id }) => id === problem.id)) return true;
       return problem.isContinuous === true && now - problem.since >= alertDelayMs;
     };

@@ -102,7 +102,7 @@ function moveTime(time: Instant, { from, to, undone }: Rewind): Instant {
 function keepsRetention(key: string, fields: Readonly<Record<string, unknown>>, rewind: Rewind): boolean {
   if (key !== "expiresAt" && key !== "retiredAt") return false;
   const start = rewind.retainedSince ?? fields["retiredAt"] ?? fields["createdAt"];
-  if (typeof start !== "number") return "role" in fields; // A join token from version 0.3, or else a short lease.
+  if (typeof start !== "number") return false; // A short lease.
   return !rewind.isCorrection || start <= rewind.to;
 }
 

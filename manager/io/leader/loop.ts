@@ -227,7 +227,7 @@ export class LeaderLoop {
     const expectedNodeIds: NodeId[] = [];
     let needsLongerGrace = this.#options.leaderlessMs > times.leaderlessBackoffAfterMs;
     for (const { id, status } of store.state.nodes()) {
-      if (status?.state === "down") continue; // Use optional chaining, because any field may be missing from a node that an older version stored.
+      if (status?.state === "down") continue; // The row of a quarantined node may be corrupt.
       const isNew = status?.address === "";
       // Do not replace the lease of a node that has already connected to this leader.
       if (isNew && !this.#leases.has(id)) this.expect(id);

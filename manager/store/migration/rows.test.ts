@@ -108,3 +108,14 @@ test("keeps the valid fields of a node's description, without the capability fla
     pathMtu: 1400,
   });
 });
+
+test("treats an alert that was sent without a level as a warning", () => {
+  const told = [{ id: "p" }, { id: "q", level: "error" }];
+  expect(load("alert", { told }).told.map(({ level }) => level)).toEqual(["warning", "error"]);
+});
+
+test("dates an expiring join token to the creation of the cluster", () => {
+  const derivedTokens = [{ id: "a", expiresAt: 9 }, { id: "b", createdAt: 7, expiresAt: 9 }, { id: "c" }];
+  const cluster = load("cluster", { meta: { createdAt: 5 }, derivedTokens });
+  expect(cluster.derivedTokens.map(({ createdAt }) => createdAt)).toEqual([5, 7, undefined]);
+});

@@ -1,4 +1,5 @@
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
+import { alertMigration } from "./alert.ts";
 import { clusterMigration } from "./cluster.ts";
 import type { RowMigration } from "./migration.ts";
 import { nameserverMigration } from "./nameservers.ts";
@@ -17,6 +18,7 @@ const migrations: readonly RowMigration[] = [
   nameserverMigration,
   volumeMigration,
   stackMigration,
+  alertMigration,
 ];
 
 /** Converts a row of format 1 to today's type. Logs, snapshots and cluster backups all pass through this function. */

@@ -26,7 +26,7 @@ function withBoundAuth(service: Service): Service {
   };
 }
 
-/** Versions up to 0.2 stored only the message of a paused update. */
+/** Older versions stored only the message of a paused update. */
 function withFailure(service: Service): Service {
   const status = service.updateStatus;
   if (status === undefined || status.failure !== undefined || !status.state.endsWith("paused")) return service;

@@ -202,12 +202,6 @@ describe("an open alert", () => {
     expect(await show([], 40)).toEqual(["Resolved after 8 min: down"]);
   });
 
-  test("is sent again as an outage if an older version stored it without a level", async () => {
-    manager.put("alert", { ...manager.tables.alert.get("a"), told: [{ id: "p", title: "degraded", since: 0 }] });
-    expect(await show([warning], 60)).toEqual([]);
-    expect(await show([outage], 40)).toEqual(["down"]);
-  });
-
   test("is resolved only after 30 seconds, even if the problem ends right after the alert", async () => {
     expect(await show([], 30)).toEqual([]);
     expect(await show([], 10)).toEqual(["Resolved after 1 min: degraded"]);

@@ -161,7 +161,11 @@ export class QuorumAlerts implements ManagerMonitor {
     if (this.#sent === undefined) return;
     const { since, alertIds } = this.#sent;
     const due = [...this.#port.view().alerts()].filter(({ id }) => alertIds.includes(id));
-    const message = { kind: "ends", problem: { ...quorumLoss, since }, now: this.#port.clock.now() } as const;
+    const message = {
+      kind: "ends",
+      problem: { ...quorumLoss, level: "error", since },
+      now: this.#port.clock.now(),
+    } as const;
     const deliveredIds = await this.#send(due, message, signal);
     const remainingIds = due.map(({ id }) => id).filter((id) => !deliveredIds.includes(id));
     await this.#record(remainingIds.length === 0 ? undefined : { since, alertIds: remainingIds });
