@@ -25,7 +25,7 @@ export async function clearHost({ stateDir, pluginDir, engineSocket, socket }: S
   };
   const options = {
     stateDir: getStatePaths(stateDir).network,
-    keyDir: getMemoryDirectory(stateDir, "wireguard"),
+    previousKeyDir: getMemoryDirectory(stateDir, "wireguard"),
     pluginDir,
     log: warn,
   };

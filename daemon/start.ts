@@ -58,7 +58,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   if (!isInSwarm) await hostCheck;
   const dataplane = new ReplaceableDataPlane({
     stateDir: getStatePaths(stateDir).network,
-    keyDir: getMemoryDirectory(stateDir, "wireguard"),
+    previousKeyDir: getMemoryDirectory(stateDir, "wireguard"),
     pluginDir,
     engineSocket,
     log: warn,

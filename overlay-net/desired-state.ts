@@ -3,7 +3,7 @@ import type { NetworkId, TaskId } from "../base/id.ts";
 import { getFamily } from "../base/ip/address.ts";
 import { stripPrefixLength } from "../base/ip/ipv4.ts";
 import type { NetworkAddressing } from "../model/network/addressing.ts";
-import { getVni, isEncrypted } from "../model/network/encryption.ts";
+import { getVni, isClusterEncrypted, isEncrypted } from "../model/network/encryption.ts";
 import type {
   AssignmentItem,
   Assignments,
@@ -21,7 +21,7 @@ import { getSelfRecord, type SelfRecord } from "./dns/self-record.ts";
 import { getStackScope, type StackScope } from "./dns/stack-scope.ts";
 import { createIpv6Mapper, raiseMtuForIpv6 } from "./ipam/dual-stack.ts";
 import { filterValidItems, type InvalidItemReporter } from "./valid-items.ts";
-import { getOverlayMtu, getTunnelAddress, type VxlanSender } from "./wireguard/tunnel.ts";
+import { getOverlayMtu, getTunnelAddress, hasTunnelMtu, type VxlanSender } from "./wireguard/tunnel.ts";
 
 /** The desired state of this node's kernel and resolver, computed only from the assignments. */
 export interface DesiredDataPlane {
@@ -57,7 +57,10 @@ export interface DesiredNetwork {
   readonly id: NetworkId;
   readonly name: string;
   readonly vni: number;
+  /** Whether this node sends the network's traffic through WireGuard. */
   readonly isEncrypted?: boolean;
+  /** Set if the network is encrypted only because the cluster is. */
+  readonly followsCluster?: true;
   readonly mtu: number;
   readonly remotes: readonly RemoteEndpoint[];
   /** Set if this node forwards frames between two other nodes. See mesh/detours.ts. */
@@ -117,13 +120,13 @@ export function computeDesiredState(
   if (self === undefined) return undefined;
   const networkItems = filterByKind(items, "network").filter((item) => item.vni !== 0);
   const endpoints = {
-    remote: getEndpoints(items).filter((item) => item.nodeId !== self.nodeId),
+    remote: getEndpoints(items, self).filter((item) => item.nodeId !== self.nodeId),
     local: filterByKind(items, "endpoint").filter((item) => item.nodeId === self.nodeId),
   };
   const services = filterByKind(items, "service");
   const innerMtu = getVxlanInnerMtu(underlayMtu, self);
   const networks = networkItems.map(
-    (item) => [item.id, toDesiredNetwork(item, innerMtu, endpoints, services)] as const,
+    (item) => [item.id, toDesiredNetwork(item, self, innerMtu, endpoints, services)] as const,
   );
   const proxyBackends = filterByKind(items, "routes").flatMap(({ routes }) =>
     routes.flatMap(({ backends }) => backends.map(({ address }) => address)),
@@ -150,9 +153,9 @@ export function getVxlanInnerMtu(underlayMtu: number, self: Pick<SelfItem, "data
 }
 
 /** Returns the endpoint items. Endpoints on encrypted networks use their node's WireGuard tunnel address. */
-function getEndpoints(items: readonly AssignmentItem[]): readonly EndpointItem[] {
+function getEndpoints(items: readonly AssignmentItem[], self: SelfItem): readonly EndpointItem[] {
   const encryptedNetworkIds = new Set(
-    filterByKind(items, "network").flatMap((item) => (isEncrypted(item) ? item.id : [])),
+    filterByKind(items, "network").flatMap((item) => (isEncrypted(item) || isClusterEncrypted(self) ? item.id : [])),
   );
   if (encryptedNetworkIds.size === 0) return filterByKind(items, "endpoint");
   const tunnelAddresses = new Map(
@@ -168,6 +171,7 @@ function getEndpoints(items: readonly AssignmentItem[]): readonly EndpointItem[]
 
 function toDesiredNetwork(
   item: NetworkItem,
+  self: SelfItem,
   innerMtu: number,
   endpoints: Readonly<Record<"local" | "remote", readonly EndpointItem[]>>,
   services: readonly ServiceItem[],
@@ -184,8 +188,13 @@ function toDesiredNetwork(
     id: item.id,
     name: item.name,
     vni: getVni(item),
-    ...(isEncrypted(item) && { isEncrypted: true }),
-    mtu: requestedMtu > 0 ? requestedMtu : raiseMtuForIpv6(item, getOverlayMtu(innerMtu, isEncrypted(item))),
+    ...(isEncrypted(item)
+      ? { isEncrypted: true }
+      : isClusterEncrypted(self) && { isEncrypted: true, followsCluster: true }),
+    mtu:
+      requestedMtu > 0
+        ? requestedMtu
+        : raiseMtuForIpv6(item, getOverlayMtu(innerMtu, hasTunnelMtu(self, isEncrypted(item)))),
     remotes: remotes.map((endpoint) => ({ ...toAddresses(endpoint), dataPathAddress: endpoint.dataPathAddress })),
     ...(locals.length > 0 && { locals }),
     ...(item.ipv6 !== undefined && { ipv6: { addressing: item, isRouted: !item.internal } }),

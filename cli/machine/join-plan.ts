@@ -1,3 +1,4 @@
+import { isOlderMinor } from "../../base/supported-versions.ts";
 import { findNoVoteProblem } from "../../base/voter-label.ts";
 import type { Node, Swarm } from "../../model/api/responses.ts";
 import {
@@ -31,7 +32,7 @@ export interface JoinRequest {
   readonly cluster: NodeApi | undefined;
   readonly packages: PackageSource;
   readonly subnet: Subnet | undefined;
-  /** Whether to encrypt cluster traffic. By default, a new cluster is encrypted if it uses public addresses. */
+  /** Whether to encrypt cluster traffic. By default, the managers decide. */
   readonly encrypt: boolean | undefined;
   /** Problems that the caller has already found. They are reported together with the problems found on the hosts. */
   readonly problems: readonly string[];
@@ -51,7 +52,9 @@ export interface JoinPlan {
   /** Undefined if the first step creates the cluster. */
   readonly cluster: NodeApi | undefined;
   readonly catalog: PackageCatalog;
-  readonly isEncrypted: boolean;
+  /** The encryption setting to store in the cluster. */
+  readonly encrypt: boolean | undefined;
+  readonly needsWireguard: boolean;
   readonly notes: readonly string[];
 }
 
@@ -108,15 +111,17 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
     dataPort,
   });
   const publicAddress = [...addresses.values()].find(isPublicAddress);
-  const isEncrypted =
-    swarm === undefined
-      ? (request.encrypt ?? publicAddress !== undefined)
-      : swarm.Spec.Labels?.["skein.encrypt"] === "true";
-  if (swarm !== undefined && !isEncrypted && (request.encrypt ?? publicAddress !== undefined)) {
+  const storedSetting = swarm?.Spec.Labels?.["skein.encrypt"];
+  const hasPublicNode = nodes.some(({ Status }) => Status.Addr !== "" && isPublicAddress(Status.Addr));
+  // Adding a host never turns encryption off for the existing nodes.
+  const mayBeEncrypted = storedSetting === undefined ? hasPublicNode && nodes.length > 1 : storedSetting === "true";
+  const encrypt = request.encrypt === false && mayBeEncrypted ? undefined : request.encrypt;
+  const setting = encrypt?.toString() ?? storedSetting;
+  const needsWireguard = setting === undefined ? hasPublicNode || publicAddress !== undefined : setting === "true";
+  if (needsWireguard && !mayBeEncrypted && swarm !== undefined && isOlderMinor(getClusterVersion(nodes)))
     problems.push(
-      `the cluster does not encrypt its traffic${publicAddress === undefined ? "" : `, and ${publicAddress} is a public address`}. Install wireguard-tools on its nodes, run \`skein swarm update --encrypt\` and recreate its overlay networks, or pass --encrypt=false`,
+      "the cluster's version cannot encrypt its existing networks. Run `skein machine upgrade` first, or pass --encrypt=false",
     );
-  }
   throwIfProblems([...problems, ...addressProblems]);
 
   const steps = machines.map((machine): JoinStep => {
@@ -141,14 +146,14 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
       : undefined,
     publicAddress === undefined
       ? undefined
-      : isEncrypted
+      : needsWireguard
         ? "The nodes use public addresses, so their traffic is encrypted with WireGuard."
         : `Warning: the nodes use public addresses without encryption. Allow ${dataPort}/udp only between the nodes.`,
     addedManagers.length === 0
       ? undefined
       : describeEvenManagerCount(managerCount, nonVoter !== undefined || nodes.some(hasNoVoteLabel)),
   ];
-  return { steps, cluster, catalog, isEncrypted, notes: notes.filter((note) => note !== undefined) };
+  return { steps, cluster, catalog, encrypt, needsWireguard, notes: notes.filter((note) => note !== undefined) };
 }
 
 /** Formats the plan as table rows with tab-separated columns. */

@@ -80,27 +80,24 @@ test("prefers a private network, and does not enable encryption for that network
 });
 
 test.each(["blocked", "not selected"])(
-  "uses public addresses with encryption when the private network is %s",
+  "uses public addresses and installs WireGuard when the private network is %s",
   async (reason) => {
     const fleet = createCloud();
     if (reason === "blocked") fleet.blocked.add("b 10.0.0.1");
     await join(fleet, "a b", reason === "blocked" ? {} : { subnet: parseSubnet("203.0.113.0/24") });
     expect(listJoins(fleet)).toEqual(["init a manager 203.0.113.1:2377", "join b worker 203.0.113.2:2377"]);
-    expect([fleet.swarmLabels, fleet.arguments]).toEqual([
-      { "skein.encrypt": "true" },
-      expect.arrayContaining(["wireguard-tools"]),
-    ]);
+    expect([fleet.swarmLabels, fleet.arguments]).toEqual([null, expect.arrayContaining(["wireguard-tools"])]);
   },
 );
 
-test("adds a host with a public address to an unencrypted cluster only if --encrypt=false is given", async () => {
+test("stores --encrypt=false before it adds a host with a public address", async () => {
   const fleet = new FakeFleet("m1 a");
   fleet.server("m1").addresses = ["203.0.113.1"];
   fleet.server("a").addresses = ["203.0.113.2"];
   const options = { cluster: fleet.maintenance().api, managerCount: 1 };
-  await expect(join(fleet, "a", options)).rejects.toThrow("203.0.113.2 is a public address");
   const notes = await join(fleet, "a", { ...options, encrypt: false });
   expect(notes).toEqual([expect.stringContaining("without encryption"), expect.stringContaining("odd number")]);
+  expect(fleet.swarmLabels).toEqual({ "skein.encrypt": "false" });
 });
 
 test("lists the configured data path ports in the error when a manager is unreachable", async () => {

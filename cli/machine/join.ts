@@ -30,11 +30,11 @@ export async function applyJoin(
   plan: JoinPlan,
   labels: Readonly<Record<string, string>>,
 ): Promise<NodeApi> {
-  const { steps, catalog, isEncrypted } = plan;
+  const { steps, catalog, encrypt, needsWireguard } = plan;
   await runForAllItems(
     steps.filter(({ node }) => node === undefined),
     async ({ machine }) => {
-      await installSkein(machine, catalog, { encrypt: isEncrypted }, session.log);
+      await installSkein(machine, catalog, { encrypt: needsWireguard }, session.log);
       await waitUntil(session, `skeind on ${machine.facts.hostname}`, startTimeoutMs, async () => {
         await readStatus(machine.host);
         return undefined;
@@ -42,6 +42,7 @@ export async function applyJoin(
     },
   );
   const cluster = plan.cluster ?? (await createCluster(session, plan));
+  if (plan.cluster !== undefined && encrypt !== undefined) await setEncryption(cluster, encrypt);
   const ids = new Set<string>();
   const join = async (step: JoinStep): Promise<void> => {
     const id = await joinHost(session, cluster, step);
@@ -82,13 +83,19 @@ export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = [
   return (await cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })).Findings;
 }
 
-async function createCluster(session: Session, { steps: [first], isEncrypted }: JoinPlan): Promise<NodeApi> {
+async function createCluster(session: Session, { steps: [first], encrypt }: JoinPlan): Promise<NodeApi> {
   if (first === undefined) throw new CliError("specify at least one host");
   const api = createNodeApi(first.machine.host);
-  const Spec = { ...emptySwarmSpec, Labels: isEncrypted ? { "skein.encrypt": "true" } : null };
+  const Spec = { ...emptySwarmSpec, Labels: encrypt === undefined ? null : { "skein.encrypt": `${encrypt}` } };
   await api.post("/swarm/init", { ...getAddressFields(first), Spec });
   session.log(`${first.machine.facts.hostname}: created the cluster`);
   return api;
+}
+
+async function setEncryption(cluster: NodeApi, encrypt: boolean): Promise<void> {
+  const { Spec, Version } = await cluster.get<Swarm>("/swarm");
+  const Labels = { ...Spec.Labels, "skein.encrypt": `${encrypt}` };
+  await cluster.post(`/swarm/update?version=${Version.Index}`, { ...Spec, Labels });
 }
 
 /** Joins the host to the cluster, and returns its node ID. */

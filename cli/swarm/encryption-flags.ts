@@ -5,7 +5,7 @@ import { boolFlag, type FlagValues, uintFlag } from "../flag.ts";
 
 /** Traffic encryption flags shared by `swarm init` and `swarm update`. */
 export const encryptionFlags = {
-  encrypt: boolFlag("Encrypt the routing mesh and all new overlay networks (true|false)"),
+  encrypt: boolFlag("Encrypt all traffic between nodes (true|false; default: if they use public addresses)"),
   "encryption-port": uintFlag("UDP port for encrypted traffic (default: data path port + 1)"),
 };
 

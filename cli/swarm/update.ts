@@ -3,6 +3,7 @@ import type { Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { applyEncryptionFlags, encryptionFlags } from "./encryption-flags.ts";
+import { waitForEncryption } from "./encryption-wait.ts";
 import { fetchUnlockInstructions } from "./instructions.ts";
 import { applySwarmFlags, specFlags } from "./spec-flags.ts";
 
@@ -30,7 +31,8 @@ export const update = command({
     autolock: boolFlag("Change the manager autolocking setting (true|false)"),
   },
   arguments: { min: 0, max: 0 },
-  run: async ({ api, terminal }, values) => {
+  run: async (context, values) => {
+    const { api, terminal } = context;
     const swarm = await api.get<Swarm>("/swarm");
     const labelsWithName =
       values.name === undefined ? swarm.Spec.Labels : withClusterName(swarm.Spec.Labels, values.name);
@@ -57,6 +59,7 @@ export const update = command({
     const isEnablingAutolock = isAutolockEnabled && swarm.Spec.EncryptionConfig?.AutoLockManagers !== true;
     const instructions = isEnablingAutolock ? await fetchUnlockInstructions(api) : undefined;
     if (instructions !== undefined) terminal.print(instructions.text);
+    if (values.encrypt !== undefined) await waitForEncryption(context);
     return 0;
   },
 });

@@ -341,7 +341,7 @@ test("extends the routing mesh into the next free /16 and reserves that range", 
       nodeId: asId<"node">(`w${number}`),
       role: "worker",
       availability: "active",
-      dataPathAddress: "1.2.3.4",
+      dataPathAddress: "192.168.3.4",
     });
   for (let number = 2; number <= 300; number += 1) join(number);
   const getNodeIndex = (number: number) => harness.state.node(asId(`w${number}`))?.slice;
@@ -359,15 +359,15 @@ test("does not duplicate a node that repeats its join request", () => {
     nodeId: asId<"node">("w1"),
     role: "worker",
     availability: "active",
-    dataPathAddress: "1.2.3.4",
+    dataPathAddress: "192.168.3.4",
   } as const;
   harness.mustRun(join);
   const nodeIndex = harness.state.node(asId("w1"))?.slice;
-  harness.mustRun({ ...join, dataPathAddress: "1.2.3.5" });
+  harness.mustRun({ ...join, dataPathAddress: "192.168.3.5" });
   expect([nodeIndex, harness.state.node(asId("w1"))?.slice, harness.state.node(asId("w1"))?.dataPathAddress]).toEqual([
     2,
     2,
-    "1.2.3.5",
+    "192.168.3.5",
   ]);
 });
 

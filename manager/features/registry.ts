@@ -2,6 +2,7 @@ import { addresses } from "./addresses/feature.ts";
 import { autoscaling } from "./autoscaling/feature.ts";
 import { backups } from "./backups/feature.ts";
 import { checks } from "./checks/feature.ts";
+import { encryption } from "./encryption/feature.ts";
 import type { Feature, ManagerFeature } from "./feature.ts";
 import { follow } from "./follow/feature.ts";
 import { images } from "./images/feature.ts";
@@ -39,6 +40,7 @@ export const features: readonly Feature[] = [
   checks,
   ports,
   previews,
+  encryption,
   upgrades,
 ];
 

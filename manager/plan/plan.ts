@@ -11,6 +11,7 @@ import { isMember } from "../../model/service/members.ts";
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
 import { isUpdateStep } from "../../model/task/origin.ts";
 import { isAssigned, isSuccessor } from "../../model/task/task.ts";
+import { advanceEncryption } from "../control/network/encryption.ts";
 import type { Draft } from "../store/draft.ts";
 import { applyActions } from "./apply-actions.ts";
 import { enforceReservations } from "./enforce-reservations.ts";
@@ -74,6 +75,8 @@ export function* planPausably(draft: Draft, options: PlanOptions): Pausable<{ re
   const dirty = options.cache === undefined ? "everything" : options.dirty;
   const due = cache.dueTimes.due(options.now);
   const budget = createBudget(draft.changes());
+  if (dirty === "everything" || draft.changes().some(({ table }) => table === "node"))
+    advanceEncryption(draft, options);
   const clusterIndex = cache.begin(draft);
   const errors = new PlanErrors();
   trackVolumes(draft, options.now, errors);

@@ -1,4 +1,4 @@
-import { asId } from "../../base/id.ts";
+import { asId, type NodeId } from "../../base/id.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
@@ -10,12 +10,23 @@ import type { TaskSpec } from "../service/spec.ts";
  * clients drop unknown fields.
  */
 export const encryptionLabels = {
-  /** If this label is "true", the routing mesh and all new networks are encrypted. */
+  /** "true" or "false". Without this label, the cluster is encrypted if its nodes use public addresses. */
   everything: "skein.encrypt",
   port: "skein.encryption-port",
   /** Changing this number rotates all keys. */
   generation: "skein.encryption-generation",
 } as const;
+
+/**
+ * The steps between an unencrypted and an encrypted cluster, which apply to the routing mesh and all overlay networks.
+ * Nodes in adjacent phases can exchange traffic, so the leader takes one step at a time, in either direction.
+ *
+ * - `probing`: nodes send plaintext, accept both kinds of traffic, and probe each other through WireGuard.
+ * - `switching`: nodes send encrypted traffic, and accept both kinds.
+ * - `on`: nodes send and accept only encrypted traffic.
+ */
+export const encryptionPhases = ["probing", "switching", "on"] as const;
+export type EncryptionPhase = (typeof encryptionPhases)[number];
 
 /** The cluster's encryption state. Present once encryption has been used. */
 export interface ClusterEncryption {
@@ -24,6 +35,10 @@ export interface ClusterEncryption {
    * not run WireGuard.
    */
   readonly covers: "nothing" | "networks" | "mesh";
+  /** Absent while only the networks with the `encrypted` option use WireGuard. */
+  readonly phase?: EncryptionPhase;
+  /** The nodes that get no networked tasks during `probing`, because their traffic would be the first to be exposed. */
+  readonly waitingNodes?: readonly NodeId[];
   /** WireGuard's UDP port on every node. */
   readonly port: number;
   /**
@@ -44,6 +59,17 @@ export interface NodeEncryption {
   /** Present while the node runs WireGuard. */
   readonly publicKey?: string;
   readonly generation?: number;
+  /** The phase that the node has applied. A node reports `probing` only together with the result of its probes. */
+  readonly phase?: EncryptionPhase;
+  /** The first few nodes that do not respond through WireGuard during `probing`. */
+  readonly unreachedPeers?: readonly string[];
+}
+
+/** The response of `GET /skein/v1/encryption`. */
+export interface EncryptionStatus {
+  readonly State: "off" | "enabling" | "on" | "disabling";
+  /** The reasons why `enabling` or `disabling` has not finished, each with its fix. */
+  readonly WaitingFor: readonly string[];
 }
 
 /** A node's WireGuard details, as sent to its peers. */
@@ -64,7 +90,7 @@ export function requestsEncryption(options: Labels): boolean {
 }
 
 /**
- * Returns whether the network is encrypted. An encrypted network is marked by a negative VXLAN identifier, which older
+ * Returns whether the network is encrypted even in an unencrypted cluster. Such a network is marked by a negative VXLAN identifier, which older
  * versions without encryption support reject. A separate flag would be unsafe, because those versions would ignore it
  * and run the network unencrypted.
  */
@@ -75,6 +101,16 @@ export function isEncrypted(network: { readonly vni: number } | undefined): bool
 /** Returns the network's actual (positive) VXLAN identifier. */
 export function getVni(network: { readonly vni: number }): number {
   return isEncrypted(network) ? -network.vni : network.vni;
+}
+
+/** Returns whether the nodes encrypt all overlay traffic that they send, regardless of a network's options. */
+export function isClusterEncrypted(holder: Pick<Cluster, "encryption"> | undefined): boolean {
+  return holder?.encryption?.phase === "switching" || holder?.encryption?.phase === "on";
+}
+
+/** Returns whether the nodes accept both plaintext and encrypted traffic. */
+export function isEncryptionChanging(holder: Pick<Cluster, "encryption"> | undefined): boolean {
+  return holder?.encryption?.phase === "probing" || holder?.encryption?.phase === "switching";
 }
 
 export function isMeshEncrypted(holder: Pick<Cluster, "encryption"> | undefined): boolean {
@@ -104,7 +140,10 @@ export function getEncryptionProblem({ description }: Pick<Node, "description">)
 }
 
 export function isOnEncryptedNetwork({ Networks = [] }: TaskSpec, view: View): boolean {
-  return Networks.some(({ Target }) => isEncrypted(view.network(asId(Target))));
+  return Networks.some(({ Target }) => {
+    const network = view.network(asId(Target));
+    return isEncrypted(network) || (network?.kind === "overlay" && isClusterEncrypted(view.cluster()));
+  });
 }
 
 /**

@@ -7,7 +7,13 @@ import type { Node } from "../node/node.ts";
 import { connectsThroughNat, findFallbackManager, getUnreachableReason } from "../node/reachability.ts";
 import type { PortConfig, TaskSpec } from "../service/spec.ts";
 import { minIpv6Mtu } from "./addressing.ts";
-import { getEncryptionProblem, isEncrypted, isMeshEncrypted, needsEncryption } from "./encryption.ts";
+import {
+  getEncryptionProblem,
+  isClusterEncrypted,
+  isEncrypted,
+  isMeshEncrypted,
+  needsEncryption,
+} from "./encryption.ts";
 import type { Network } from "./network.ts";
 
 interface Requirement {
@@ -40,12 +46,12 @@ const requirements = {
     appliesTo: ({ Networks = [] }, view) =>
       Networks.some(({ Target }) => {
         const network = view.network(asId(Target));
-        return network?.ipv6 !== undefined && !(isEncrypted(network) && isMeshEncrypted(view.cluster()));
+        return network?.ipv6 !== undefined && (isPlaintext(network, view) || !isMeshEncrypted(view.cluster()));
       }),
     check({ dataPathAddress, description }) {
       const mtu = description?.pathMtu ?? minIpv6PathMtu;
       if (getFamily(dataPathAddress) === 4 || mtu >= minIpv6PathMtu) return undefined;
-      return `its path MTU is ${mtu}, but dual-stack networks over IPv6 need ${minIpv6PathMtu}; raise the MTU, or encrypt the swarm and the network`;
+      return `its path MTU is ${mtu}, but dual-stack networks over IPv6 need ${minIpv6PathMtu}; raise the MTU, or encrypt the swarm`;
     },
   },
   encryption: {
@@ -62,10 +68,10 @@ const requirements = {
   },
   unencryptedPath: {
     appliesTo: (spec, view) =>
-      getOverlays(spec, view).some((network) => !isEncrypted(network)) && isMeshEncrypted(view.cluster()),
+      getOverlays(spec, view).some((network) => isPlaintext(network, view)) && isMeshEncrypted(view.cluster()),
     check: (node) =>
       connectsThroughNat(node) && node.description?.localAddress === undefined
-        ? `it is behind NAT (${node.status.address}) and can only use encrypted networks; recreate the network with encryption`
+        ? `it is behind NAT (${node.status.address}) and can only use encrypted networks; run \`skein swarm update --encrypt\``
         : undefined,
   },
 } as const satisfies Record<string, Requirement>;
@@ -81,13 +87,23 @@ export function needsDataPath(spec: TaskSpec, view: View, ports: readonly PortCo
   );
 }
 
+function isPlaintext(network: Network, view: View): boolean {
+  return !isEncrypted(network) && !isClusterEncrypted(view.cluster());
+}
+
 function getOverlays({ Networks = [] }: TaskSpec, view: View): readonly Network[] {
   return Networks.flatMap(({ Target }) => view.network(asId(Target)) ?? []).filter(({ kind }) => kind === "overlay");
 }
 
 type RequirementName = keyof typeof requirements;
-/** A network requirement. `{ reachableOr: id }` is the same as `reachability`, but exempts the node with that ID. */
-export type NetworkRequirement = RequirementName | { readonly reachableOr: NodeId };
+/**
+ * A network requirement. `{ reachableOr: id }` is the same as `reachability`, but exempts the node with that ID.
+ * `{ waitingNodes }` excludes the nodes that wait for the cluster to be encrypted.
+ */
+export type NetworkRequirement =
+  | RequirementName
+  | { readonly reachableOr: NodeId }
+  | { readonly waitingNodes: readonly NodeId[] };
 const names = Object.keys(requirements) as readonly RequirementName[]; // The cast is safe because `requirements` has exactly these keys.
 
 /**
@@ -100,23 +116,31 @@ export function getNetworkRequirements(
   ports: readonly PortConfig[] = [],
   nodes: () => Iterable<Node> = () => view.nodes(),
 ): readonly NetworkRequirement[] {
-  return names
+  const waitingNodes = view.cluster()?.encryption?.waitingNodes;
+  const required = names
     .filter((name) => requirements[name].appliesTo(spec, view, ports))
     .map((name) => {
       const fallback = name === "reachability" ? findFallbackManager(nodes()) : undefined;
       return fallback === undefined ? name : { reachableOr: fallback.id };
     });
+  return waitingNodes !== undefined && needsDataPath(spec, view, ports) ? [...required, { waitingNodes }] : required;
 }
 
 /** Returns a reason for each requirement that the node does not meet. */
 export function findUnmetRequirements(required: readonly NetworkRequirement[], node: Node): readonly string[] {
-  return required.flatMap((name) => (typeof name === "string" ? (requirements[name].check(node) ?? []) : []));
+  return required.flatMap((name) => {
+    if (typeof name === "string") return requirements[name].check(node) ?? [];
+    const isWaiting = "waitingNodes" in name && name.waitingNodes.includes(node.id);
+    return isWaiting
+      ? "its traffic would cross a public network, and the cluster is not encrypted yet; run `skein doctor`"
+      : [];
+  });
 }
 
 /** Returns the reason why other nodes could not reach the task on this node, which is then the task's last resort. */
 export function findDataPathFault(required: readonly NetworkRequirement[], node: Node): string | undefined {
   const needsPath = required.some((name) =>
-    typeof name === "string" ? name === "reachability" : name.reachableOr !== node.id,
+    typeof name === "string" ? name === "reachability" : "reachableOr" in name && name.reachableOr !== node.id,
   );
   if (!needsPath) return undefined;
   if (node.description?.meshReach === "none") return getUnreachableReason(node);

@@ -4,7 +4,7 @@ import { limits } from "../../base/limit.ts";
 import { toPrintable } from "../../base/printable.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ProxyHealth, Rejection } from "../http/node-status.ts";
-import { isWireguardKey, type NodeEncryption } from "../network/encryption.ts";
+import { encryptionPhases, isWireguardKey, type NodeEncryption } from "../network/encryption.ts";
 import type { NodeDescription } from "../node/node.ts";
 import { meshReachabilityValues } from "../node/reachability.ts";
 import type { GenericResource, PortConfig } from "../service/spec.ts";
@@ -186,7 +186,16 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
     unsupportedLimits: list(freeText),
     hasIpv6: keepZero(flag),
     encryption: keepZero(
-      objectSchema<NodeEncryption>({ problem: freeText, publicKey, generation: count }, { defaults: { problem: "" } }),
+      objectSchema<NodeEncryption>(
+        {
+          problem: freeText,
+          publicKey,
+          generation: count,
+          phase: choice(...encryptionPhases),
+          unreachedPeers: list(text),
+        },
+        { defaults: { problem: "" } },
+      ),
     ),
     tls: objectSchema<NonNullable<NodeDescription["tls"]>>(
       { trustRoot: text, issuerSubject: text, issuerPublicKey: text },

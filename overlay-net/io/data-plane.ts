@@ -56,11 +56,8 @@ import { Encryption } from "./wireguard/encryption.ts";
 export interface DataPlaneOptions {
   /** The directory that holds the network records, the endpoint records and the network namespace mounts. */
   readonly stateDir: string;
-  /**
-   * The directory for the WireGuard private key. The directory should be on a tmpfs. Defaults to a directory in
-   * `stateDir`.
-   */
-  readonly keyDir?: string;
+  /** The directory in which the previous version keeps its WireGuard keys. */
+  readonly previousKeyDir?: string;
   /** The engine's plugin directory, usually "/run/docker/plugins". */
   readonly pluginDir: string;
   /** The Docker Engine socket. It is used to recover endpoints. teardown() also uses it to remove Skein's networks. */
@@ -170,7 +167,8 @@ class KernelDataPlane implements DataPlane {
     this.encryption = new Encryption({
       host: this.#host,
       directory: `${options.stateDir}/wireguard`,
-      keyDir: options.keyDir ?? `${options.stateDir}/keys`,
+      keyDir: `${options.stateDir}/keys`,
+      previousKeyDir: options.previousKeyDir,
       log: options.log,
       isAttached: () => this.#store.hasEncryptedAttachments,
     });
@@ -361,6 +359,8 @@ class KernelDataPlane implements DataPlane {
     this.#desired = desired;
     await this.#removeUnusedOverlays(); // Unused overlays are removed first, because their VXLAN identifiers may have been reassigned to other networks.
     await this.#mesh.guard(desired);
+    // A bridge silently drops frames that exceed the MTU of its VXLAN, so the containers get the lower MTU first.
+    if (self.encryption?.phase === "probing") await this.#endpointMtus.check(desired);
     const mesh = async (): Promise<void> => {
       const listen = (): Promise<number> => this.#resolver.listen(getNodeGateway(self.meshPool, self.slice));
       await this.#mesh.apply(
@@ -380,6 +380,7 @@ class KernelDataPlane implements DataPlane {
       this.#forwarding.ensure(),
     ]).finally(() => this.#runConnectionActions(plan));
     await this.encryption.removeIfUnused();
+    this.encryption.phase.setApplied(desired);
     this.#driftMonitor.markApplied(assignments);
   }
 
@@ -437,6 +438,7 @@ class KernelDataPlane implements DataPlane {
     if (changes.network) await this.underlay.link.refresh();
     this.underlay.check(this.#desired, changes.network);
     this.#forwarding.recordChanges(changes);
+    void this.encryption.phase.probe();
     void this.meshReach.check(this.#desired); // Never rejects.
     await this.#endpointRepair.check(changes.network);
     return changes;

@@ -7,8 +7,12 @@ import { type Script, script, token } from "../nft/script.ts";
 export const linkNames = {
   /** The VXLAN interface that connects all nodes and carries the traffic for published ports. */
   mesh: script`mesh0`,
+  /** Exists while encryption is turned on or off, and receives the kind of traffic that mesh0 does not. */
+  meshReceiver: script`skein-mesh-in`,
   bridge: script`br0`,
   vxlan: script`vx0`,
+  /** An overlay has two VXLANs while encryption is turned on or off. Either of the two may remain. */
+  secondVxlan: script`vx1`,
   /** The host's side of a task's gateway endpoint. */
   gateway: (endpointId: string): string => `skg${endpointId.slice(0, 12)}`,
   /** The bridge port of a task's overlay endpoint. */

@@ -1,4 +1,5 @@
 import { deriveMac } from "../../base/ip/ipv4.ts";
+import { isEncryptionChanging } from "../../model/network/encryption.ts";
 import type { DesiredDataPlane, DesiredNetwork, RemoteEndpoint } from "../desired-state.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import type { Link } from "../netlink/observed.ts";
@@ -9,39 +10,53 @@ import { matchesVxlanSettings, planMtuChange, type Vxlan } from "./vxlan.ts";
 
 export const overlayLinks: PeerLinks = { vxlan: linkNames.vxlan, bridge: linkNames.bridge };
 
-/** The changes that create an overlay's bridge and VXLAN, in the order in which they are applied. */
+/** The changes that create an overlay's bridge and VXLANs, in the order in which they are applied. */
 export interface OverlaySetup {
   /** Changes to apply in the overlay's namespace. */
   readonly before: readonly KernelChange[];
   /**
-   * Changes to apply in the host's namespace, or in the WireGuard namespace for an encrypted network. The VXLAN must be
-   * created there, because the overlay's namespace cannot reach the underlay network. When the interface is moved
-   * later, its UDP socket stays in the namespace where it was created.
+   * Changes to apply in the host's namespace. The VXLAN must be created there, because the overlay's namespace cannot
+   * reach the underlay network. When the interface is moved later, its UDP socket stays in the namespace where it was
+   * created.
    */
   readonly host: readonly KernelChange[];
+  /** Like `host`, for the encrypted VXLAN and the WireGuard namespace. */
+  readonly tunnel: readonly KernelChange[];
   /** Changes to apply in the overlay's namespace. */
   readonly after: readonly KernelChange[];
+  /** The names of the resulting VXLANs. */
+  readonly vxlans: Readonly<Partial<Record<Transport, string>>>;
 }
+
+/** The namespace of a VXLAN's UDP socket. */
+export type Transport = "host" | "tunnel";
 
 /**
  * Returns the changes that repair an overlay's namespace, given its current links. All lists are empty if nothing is
- * wrong.
+ * wrong. While encryption is turned on or off, the bridge has a VXLAN for each transport. Both receive, and the
+ * forwarding entries select the VXLAN that sends, so no frame is lost.
  */
 export function planOverlaySetup(
-  network: Pick<DesiredNetwork, "vni" | "mtu" | "isEncrypted">,
+  network: Pick<DesiredNetwork, "vni" | "mtu" | "isEncrypted" | "followsCluster">,
   self: VxlanSender,
   { namespace, links }: { readonly namespace: string; readonly links: readonly Link[] },
 ): OverlaySetup {
-  const { bridge, vxlan } = linkNames;
-  const settings: Vxlan = {
-    vni: network.vni,
-    mtu: network.mtu,
-    local: getVxlanSource(self, network.isEncrypted),
-    port: self.dataPathPort,
-  };
-  const current = links.find((link) => link.name === vxlan);
+  const { bridge, vxlan, secondVxlan } = linkNames;
+  const names: readonly string[] = [vxlan, secondVxlan];
+  const existing = links.filter(({ name }) => names.includes(name));
+  const wanted = listTransports(network, self).map((transport) => {
+    const local = getVxlanSource(self, transport === "tunnel");
+    const settings: Vxlan = { vni: network.vni, mtu: network.mtu, local, port: self.dataPathPort };
+    return { transport, settings, current: existing.find((link) => matchesVxlanSettings(link, settings)) };
+  });
+  const isKept = (name: string): boolean => wanted.some(({ current }) => current?.name === name);
+  const freeNames = names.filter((name) => !isKept(name));
+  const planned = wanted.map((each) => ({ ...each, link: each.current?.name ?? freeNames.shift() ?? vxlan }));
+  const planCreation = (where: Transport): readonly KernelChange[] =>
+    planned
+      .filter(({ transport, current }) => transport === where && current === undefined)
+      .map(({ link, settings }) => ({ do: "addVxlan", link, namespace, ...settings }));
   const currentBridge = links.find((link) => link.name === bridge);
-  const isConfigured = matchesVxlanSettings(current, settings);
   const mac = getBridgeMac(network.vni, self.slice);
   const newBridge: readonly KernelChange[] = [
     { do: "up", link: "lo" },
@@ -51,16 +66,28 @@ export function planOverlaySetup(
   return {
     before: [
       ...(currentBridge === undefined ? newBridge : planMtuChange(currentBridge, network.mtu)),
-      ...(current === undefined || isConfigured ? [] : [{ do: "deleteLink", link: vxlan } as const]),
+      ...existing.filter(({ name }) => !isKept(name)).map(({ name }) => ({ do: "deleteLink", link: name }) as const),
     ],
-    host: isConfigured ? [] : [{ do: "addVxlan", link: vxlan, namespace, ...settings }],
-    after: isConfigured
-      ? planMtuChange(current, network.mtu)
-      : [
-          { do: "up", link: vxlan, master: bridge },
-          { do: "suppressPort", link: vxlan },
-        ],
+    host: planCreation("host"),
+    tunnel: planCreation("tunnel"),
+    after: planned.flatMap(({ link, current }): readonly KernelChange[] =>
+      current === undefined
+        ? [
+            { do: "up", link, master: bridge },
+            { do: "suppressPort", link },
+          ]
+        : planMtuChange(current, network.mtu),
+    ),
+    vxlans: Object.fromEntries(planned.map(({ transport, link }) => [transport, link])),
   };
+}
+
+function listTransports(
+  { isEncrypted, followsCluster }: Pick<DesiredNetwork, "isEncrypted" | "followsCluster">,
+  self: VxlanSender,
+): readonly Transport[] {
+  if ((isEncrypted === true && followsCluster !== true) || self.encryption?.phase === "on") return ["tunnel"];
+  return isEncryptionChanging(self) ? ["host", "tunnel"] : ["host"];
 }
 
 /** Converts the tasks on other nodes to peers of the overlay's VXLAN. */

@@ -105,6 +105,8 @@ test("recreates an overlay's VXLAN only when the node's address changes", () => 
     { ...link, name: "vx0", vxlan },
   ];
   expect(planOverlaySetup(settings, self, { namespace: "/x/n-app", links })).toEqual({
+    tunnel: [],
+    vxlans: { host: "vx0" },
     before: [],
     host: [],
     after: [],

@@ -1,6 +1,6 @@
 import { getFamily, type IpFamily, isIpv4 } from "../../base/ip/address.ts";
 import { contains, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
-import { isMeshEncrypted } from "../../model/network/encryption.ts";
+import { isEncryptionChanging, isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { PeerItem, PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { getBlocksInUse, getMeshBlock, getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";
@@ -44,7 +44,9 @@ function buildHostTables(
     ...buildSets(desired),
     ...localTaskSets.map(({ name, type, members }) => script`set ${name} { type ${type}; ${formatElements(members)} }`),
     ...buildFilterChains(desired),
-    ...(isMeshEncrypted(desired.self) ? buildMeshLeakPreventionRules(desired) : []),
+    ...(isMeshEncrypted(desired.self) || isEncryptionChanging(desired.self)
+      ? buildMeshLeakPreventionRules(desired)
+      : []),
     ...buildResolverRules(desired),
     ...mssClampRules,
     ...ports.flatMap((port) => buildPortChains(port, 4)),
@@ -344,8 +346,9 @@ function buildNatChains({ self, tasks }: DesiredDataPlane): readonly Script[] {
       .map((task) => script`  ip daddr ${toMeshAddressToken(task)} snat to ${gateway}`),
     script`  oifgroup ${group} ip saddr . ip daddr @itself masquerade`,
     script`  ip saddr 127.0.0.0/8 oifgroup ${group} masquerade`,
-    script`  ip saddr 127.0.0.0/8 oifname "${linkNames.mesh}" masquerade`,
-    script`  oifname "${linkNames.mesh}" ct status dnat ip saddr . ip daddr @own masquerade`,
+    // Not `masquerade`, whose connections the kernel deletes when mesh0 is replaced.
+    script`  ip saddr 127.0.0.0/8 oifname "${linkNames.mesh}" snat to ${gateway}`,
+    script`  oifname "${linkNames.mesh}" ct status dnat ip saddr . ip daddr @own snat to ${gateway}`,
     script`  ip saddr ${slice} oifname != "${linkNames.mesh}" oifgroup != ${group} masquerade`,
     script`}`,
   ];

@@ -1,4 +1,4 @@
-import { isMeshEncrypted } from "../../model/network/encryption.ts";
+import { isEncryptionChanging, isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { meshSubnet6, toIpv6MeshAddress } from "../ipam/dual-stack.ts";
 import { getNodeSubnet } from "../ipam/node-index.ts";
@@ -71,7 +71,9 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
     script`  ip6 daddr ${token.subnet6(meshSubnet6)} iifname != ${mesh} ct state new ct status and dnat == 0 goto refuse`,
     script`}`,
     ...(guard === undefined ? [] : buildGuardChain(guard)),
-    ...(isMeshEncrypted(self) ? buildMeshLeakPreventionChain([script`ip6 daddr ${token.subnet6(meshSubnet6)}`]) : []),
+    ...(isMeshEncrypted(self) || isEncryptionChanging(self)
+      ? buildMeshLeakPreventionChain([script`ip6 daddr ${token.subnet6(meshSubnet6)}`])
+      : []),
     ...mssClampRules,
     ...ports.flatMap((port) => buildPortChains(port, 6)),
     script`chain translate_in { type nat hook prerouting priority -100; ${publishedPortRule}; }`,

@@ -22,7 +22,7 @@ import { familyKeywords, joinScripts, type Script, script, toAddressToken, token
 
 const table = script`bridge skein`;
 const families = [4, 6] as const;
-const vxlan = script`"${linkNames.vxlan}"`;
+const vxlan = script`{ "${linkNames.vxlan}", "${linkNames.secondVxlan}" }`;
 const isReturnMac = script`& ff:ff:ff:ff:00:00 == ${getReturnMac(0)}`;
 
 /** Builds the script that creates the table or replaces its rules. The elements of the sets are kept. */

@@ -48,8 +48,13 @@ export function getOverlayMtu(unencryptedMtu: number, isEncrypted: boolean | und
   return isEncrypted === true ? unencryptedMtu - wireguardOverhead : unencryptedMtu;
 }
 
+/** The MTU is lowered in the first phase, so that it is already right when the first packet is encrypted. */
+export function hasTunnelMtu(self: SelfItem, isEncrypted: boolean | undefined): boolean {
+  return isEncrypted === true || self.encryption?.phase !== undefined;
+}
+
 export function getMeshMtu(self: SelfItem, unencryptedMtu: number): number {
-  return getOverlayMtu(unencryptedMtu, isMeshEncrypted(self));
+  return getOverlayMtu(unencryptedMtu, hasTunnelMtu(self, isMeshEncrypted(self)));
 }
 
 /**

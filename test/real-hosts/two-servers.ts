@@ -61,6 +61,7 @@ export function testTwoServers(suite: Distribution["suite"], kernel: RegExp): vo
   step("the routing mesh preserves the client address", checkRoutingMesh);
   step("an encrypted overlay network sends no plaintext between the nodes", checkEncryption);
   step("the swarm, its networks and its volume recover when both nodes reboot", checkReboot);
+  step("`swarm update --encrypt` encrypts the existing networks and the routing mesh", checkClusterEncryption);
 }
 
 async function checkHosts(kernel: RegExp): Promise<void> {
@@ -118,7 +119,33 @@ async function checkRoutingMesh(): Promise<void> {
   }
 }
 
-async function checkEncryption(): Promise<void> {
+function checkEncryption(): Promise<void> {
+  return withCapture(async (captured) => {
+    expect(await exec("vault_client", "wget -qO- http://encrypted-server/secret")).toBe("SECRET");
+    // Check that the capture contains the response from the unencrypted network. This proves that the capture can
+    // detect plaintext.
+    expect(await exec("vault_client", "wget -qO- http://plain-server/public")).toBe("PUBLIC");
+    const packets = await captured("PUBLIC");
+    expect(packets).toContain(`${manager.address}.4790`);
+    expect(packets).not.toMatch(/secret/i);
+  });
+}
+
+async function checkClusterEncryption(): Promise<void> {
+  // Emulated nodes may need longer than the command waits.
+  await expect.poll(() => manager.sh("skein swarm update --encrypt || true"), polling).toContain("are encrypted");
+  await withCapture(async (captured) => {
+    expect(await exec("vault_client", "wget -qO- http://plain-server/public")).toBe("PUBLIC");
+    await checkRoutingMesh();
+    await manager.sh(`bash -c 'echo last-packet >/dev/udp/${worker.address}/9'`);
+    const packets = await captured("last-packet");
+    expect(packets).toContain(`${manager.address}.4790`);
+    expect(packets).not.toMatch(/PUBLIC|client: |\.4789:/);
+  });
+}
+
+/** Runs tcpdump on the worker's link. `captured` waits for a string, and returns the output so far. */
+async function withCapture(check: (captured: (text: string) => Promise<string>) => Promise<void>): Promise<void> {
   const tcpdump = ["tcpdump", "-i", worker.hostname, "-n", "-l", "-A", "--immediate-mode", "udp"];
   const [program = "", ...args] = network.wrap(tcpdump);
   const capture = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
@@ -129,17 +156,13 @@ async function checkEncryption(): Promise<void> {
       packets += text;
     });
   }
-  const captured = (text: string): Promise<boolean> =>
-    until({ what: `"${text}" from tcpdump`, timeoutMs: 60_000 }, async () => packets.includes(text));
+  const captured = async (text: string): Promise<string> => {
+    await until({ what: `"${text}" from tcpdump`, timeoutMs: 60_000 }, async () => packets.includes(text));
+    return packets;
+  };
   try {
     await captured("listening on");
-    expect(await exec("vault_client", "wget -qO- http://encrypted-server/secret")).toBe("SECRET");
-    // Check that the capture contains the response from the unencrypted network. This proves that the capture can
-    // detect plaintext.
-    expect(await exec("vault_client", "wget -qO- http://plain-server/public")).toBe("PUBLIC");
-    await captured("PUBLIC");
-    expect(packets).toContain(`${manager.address}.4790`);
-    expect(packets).not.toMatch(/secret/i);
+    await check(captured);
   } finally {
     capture.kill();
     await closed;

@@ -237,12 +237,14 @@ export class FakeFleet {
     if (override !== undefined) return override;
     const [, name = ""] = /^\w+ \/nodes\/(\w+)/.exec(route) ?? [];
     if (name !== "") return this.#serveNode(this.server(name), route, body);
+    if (route.startsWith("POST /swarm/update")) this.swarmLabels = body.Labels ?? null;
     if (route.includes(" /configs/")) return this.#serveLease(route, body);
     const responses: Readonly<Record<string, unknown>> = {
       "GET /nodes": this.servers.filter(({ role }) => role !== undefined).map((node) => this.#toNode(node)),
       "GET /swarm": {
         JoinTokens: { Worker: "SWMTKN-worker", Manager: "SWMTKN-manager" },
         Spec: { Labels: this.swarmLabels },
+        Version: { Index: 1 },
         DataPathPort: this.dataPathPort,
       },
       "GET /swarm/unlockkey": { UnlockKey: this.unlockKey },

@@ -22,8 +22,8 @@ Requires: glibc >= 2.28, libgcc, libstdc++, iproute, nftables, iptables, systemd
 Requires(post): shadow-utils
 # Not "docker", which podman-docker provides too.
 Requires: (docker-ce >= 3:20.10 or moby-engine >= 20.10)
-Recommends: restic >= 0.14, e2fsprogs
-Suggests: wireguard-tools, openssh-clients
+Recommends: restic >= 0.14, e2fsprogs, wireguard-tools
+Suggests: openssh-clients
 
 %description
 A multi-node container orchestrator for hosts with Docker Engine: services,

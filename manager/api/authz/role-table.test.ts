@@ -31,7 +31,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/stacks/{}/logs  GET /skein/v1/services/{}/logs  GET /skein/v1/tasks/{}/logs  GET /skein/v1/tasks/{}/health
     GET /skein/v1/backups       GET /skein/v1/backups/targets  GET /skein/v1/backups/snapshots
     GET /skein/v1/backups/runs  GET /skein/v1/backups/runs/{}
-    GET /skein/v1/images
+    GET /skein/v1/images  GET /skein/v1/encryption
     GET /skein/v1/previews  GET /skein/v1/previews/{}
     GET /skein/v1/stacks/{}/status
     GET /skein/v1/stacks/{}/revisions  GET /skein/v1/stacks/{}/revisions/{}  GET /skein/v1/stacks/{}/revisions/{}/specs

@@ -4,9 +4,11 @@ import { type ProbeKind, type ProbeResult, probeKinds } from "../../../model/net
 import {
   getEncryption,
   getEncryptionProblem,
+  isClusterEncrypted,
   isEncrypted,
   isMeshEncrypted,
 } from "../../../model/network/encryption.ts";
+import { getEncryptionStatus } from "../../../model/network/encryption-progress.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { describeProbeFailure } from "./problems.ts";
 import { getNodeName, type Problem, type Report } from "./report.ts";
@@ -21,7 +23,15 @@ type NodePair = readonly [from: Node, to: Node];
 export function evaluateProbes(results: ProbeResultsByNode, view: View, report: Report): void {
   const isMeshUnencrypted = !isMeshEncrypted(view.cluster());
   const needsDataPort =
-    isMeshUnencrypted || [...view.networks()].some((network) => network.kind === "overlay" && !isEncrypted(network));
+    isMeshUnencrypted ||
+    (!isClusterEncrypted(view.cluster()) &&
+      [...view.networks()].some((network) => network.kind === "overlay" && !isEncrypted(network)));
+  const { State, WaitingFor } = getEncryptionStatus(view);
+  const [first] = results.keys();
+  if (State === "enabling" && first !== undefined) {
+    const cause = "traffic between the nodes is not encrypted yet";
+    report.add("encryption-port", [first], { cause, fix: WaitingFor.slice(0, 3).join("; "), isWarning: true });
+  }
   for (const [node, nodeResults] of results) {
     for (const result of nodeResults.filter(({ kind, peer }) => peer === undefined || kind === "manager")) {
       const manager = view.node(asId(result.peer ?? ""));

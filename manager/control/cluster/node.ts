@@ -20,7 +20,7 @@ import type { Draft } from "../../store/draft.ts";
 import { EntrySize } from "../../store/entry-size.ts";
 import { done, getCluster, listHostNetworks, listSubnets, requireCurrentVersion, requireRow } from "../check.ts";
 import { type Context, keepsQuorum } from "../context.ts";
-import { requireEncryption } from "../network/encryption.ts";
+import { admitNode, requireEncryption } from "../network/encryption.ts";
 import { withTlsInfo } from "./ca-rotation.ts";
 import { withNewJoinTokens } from "./join-token.ts";
 
@@ -39,7 +39,7 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
   }
   rejectOtherIpFamily(draft, dataPathAddress);
   rejectMeshOverlap(draft, description?.networks ?? []);
-  requireEncryption(draft, { id: nodeId, ...descriptionField });
+  admitNode(draft, { id: nodeId, dataPathAddress, ...descriptionField }, context);
   const nodeIndex = allocateFreeNodeIndex(draft);
   draft.put("node", {
     id: nodeId,

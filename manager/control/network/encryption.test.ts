@@ -2,14 +2,18 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
-import { getVni, type NodeEncryption } from "../../../model/network/encryption.ts";
+import { type EncryptionPhase, getVni, type NodeEncryption } from "../../../model/network/encryption.ts";
+import { getEncryptionStatus } from "../../../model/network/encryption-progress.ts";
 import type { Network } from "../../../model/network/network.ts";
+import { versionLabel } from "../../../model/node/node.ts";
 import { parseDescription } from "../../../model/parse/node-message.ts";
 import { isDesiredAlive } from "../../../model/task/task.ts";
 import { token } from "../../../overlay-net/nft/script.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { encryption as feature } from "../../features/encryption/feature.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
+import { apply } from "../../store/state.ts";
 import { managerFeatures } from "../test/features.ts";
 
 const capableNode = { problem: "" };
@@ -17,10 +21,29 @@ const incapableNode = { problem: "install it" };
 const getKey = (byte: number): string => Buffer.alloc(32, byte).toString("base64");
 
 class Swarm extends TestLeader {
+  readonly olderNodes = new Set<string>();
+
+  /** Makes the nodes report that they have applied the phase. Returns the cluster's phase after that. */
+  confirm(phase: EncryptionPhase, ...names: string[]): EncryptionPhase | undefined {
+    for (const name of names) this.node(name, { ...capableNode, phase });
+    return this.encryption?.phase;
+  }
+
+  get alerts(): readonly string[] {
+    return feature.findClusterProblems?.(this.state, this.now).map(({ cause }) => cause) ?? [];
+  }
+
   /** Omitting `encryption` simulates a node that runs an older version. */
   node(name: string, encryption?: NodeEncryption, address = "192.168.1.1"): this {
-    const join = joinCommand(name, name.startsWith("m") ? "manager" : "worker", ["192.168.0.0/16"]);
-    const description = { ...assertPresent(join.description, "a description"), ...(encryption && { encryption }) };
+    const command = joinCommand(name, name.startsWith("m") ? "manager" : "worker", ["192.168.0.0/16"]);
+    // The nodes p1, p2 and so on have public addresses.
+    const join = name.startsWith("p") ? { ...command, dataPathAddress: `203.0.113.${name.slice(1)}` } : command;
+    const engineLabels = this.olderNodes.has(name) ? { [versionLabel]: "0.4.0" } : {};
+    const description = {
+      ...assertPresent(join.description, "a description"),
+      engineLabels,
+      ...(encryption && { encryption }),
+    };
     if (this.state.node(join.nodeId) === undefined) this.mustRun({ ...join, description });
     this.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", address, description });
     return this;
@@ -86,11 +109,81 @@ test("encrypts only the routing mesh when the ingress network is encrypted", () 
   expect([harness.encryption?.covers, harness.network("plain", {}).spec.Options]).toEqual(["mesh", {}]);
 });
 
-test("encrypts new networks in an encrypted swarm", () => {
+test("lets networks follow the cluster's setting", () => {
   const harness = swarm().set({ "skein.encrypt": "true" }).set({});
-  expect(harness.network("new", {}).spec.Options).toEqual({ encrypted: "" });
-  expect(() => harness.network("plain", { encrypted: "false" })).toThrow("this swarm encrypts all new networks");
-  expect(harness.set({ "skein.encrypt": "false" }).encryption?.covers).toBe("networks");
+  expect([harness.encryption?.phase, harness.network("new", {}).spec.Options]).toEqual(["on", {}]);
+  expect(() => harness.network("plain", { encrypted: "false" })).toThrow("this swarm encrypts all networks");
+  expect(harness.set({ "skein.encrypt": "false" }).encryption?.covers).toBe("nothing");
+});
+
+const pair = (): Swarm => swarm().node("w1", capableNode);
+
+test("takes each step only after every node has confirmed the previous step", () => {
+  const harness = pair().set({ "skein.encrypt": "true" });
+  expect(harness.encryption).toMatchObject({ phase: "probing", covers: "networks" });
+  expect(harness.confirm("probing", "m1")).toBe("probing");
+  harness.node("w1", { ...capableNode, phase: "probing", unreachedPeers: ["m1"] });
+  expect(harness.alerts).toEqual(["node w1 does not reach m1 through WireGuard: open 4790/udp between the nodes"]);
+  expect(harness.confirm("probing", "w1")).toBe("switching");
+  expect([harness.confirm("switching", "m1"), harness.confirm("switching", "w1")]).toEqual(["switching", "on"]);
+  expect(harness.alerts).toEqual([]);
+  harness.confirm("on", "m1", "w1");
+  expect(harness.set({ "skein.encrypt": "false" }).encryption?.phase).toBe("switching");
+  expect([harness.confirm("switching", "m1"), harness.confirm("switching", "w1")]).toEqual(["switching", "probing"]);
+  expect([harness.confirm("probing", "m1", "w1"), harness.encryption?.covers]).toEqual([undefined, "nothing"]);
+});
+
+test("waits for a node that is down when encryption is turned on, but not when it is turned off", () => {
+  const harness = pair().set({ "skein.encrypt": "true" });
+  harness.observe({ kind: "nodeStatus", nodeId: asId("w1"), state: "down", message: "" });
+  expect([harness.confirm("probing", "m1"), harness.alerts]).toEqual([
+    "probing",
+    [expect.stringContaining("w1 is down")],
+  ]);
+  expect(getEncryptionStatus(harness.set({ "skein.encrypt": "false" }).state).State).toBe("off");
+});
+
+test("encrypts from the first packet when the second node joins over a public address", () => {
+  expect(pair().encryption).toBeUndefined();
+  const harness = swarm().node("p1", capableNode);
+  expect(harness.encryption).toMatchObject({ phase: "on", covers: "mesh" });
+  harness.mustRun({ kind: "removeNode", id: asId("p1"), force: true });
+  expect(harness.encryption?.phase).toBe("on");
+});
+
+test("rejects a public node while any node lacks WireGuard, unless encryption is turned off", () => {
+  expect(() => swarm().node("p1", incapableNode)).toThrow("node p1 cannot encrypt: install it");
+  expect(() => pair().node("w1", incapableNode).node("p1", capableNode)).toThrow("node w1 cannot encrypt");
+  const harness = swarm().set({ "skein.encrypt": "false" }).node("p1", incapableNode);
+  expect([harness.encryption?.covers, harness.alerts]).toEqual(["nothing", []]);
+});
+
+test("gives the first public nodes of a private cluster no networked tasks until the cluster is encrypted", () => {
+  const harness = pair().node("p1", capableNode).node("p2", capableNode);
+  harness.network("plain", {});
+  expect(harness.service("mode=global", "network=plain").placed).not.toContain("p1");
+  expect(harness.placed).not.toContain("p2");
+  harness.confirm("probing", "m1", "w1", "p1", "p2");
+  expect(harness.placed).toEqual(expect.arrayContaining(["m1", "w1", "p1", "p2"]));
+});
+
+test("switches an existing cluster on public addresses once its last node is upgraded", () => {
+  const harness = swarm().set({ "skein.encrypt": "false" });
+  harness.olderNodes.add("p1");
+  const { encryption: _, ...cluster } = assertPresent(harness.node("p1", capableNode).state.cluster(), "the cluster");
+  const row = { ...cluster, spec: { ...cluster.spec, Labels: {} } };
+  apply(harness.state, {
+    index: harness.state.index + 1,
+    nowMs: harness.now,
+    changes: [{ table: "cluster", id: row.id, row }],
+  });
+  harness.changeLeader();
+  expect([harness.confirm("on", "m1"), harness.alerts]).toEqual([
+    undefined,
+    [expect.stringContaining("older version")],
+  ]);
+  harness.olderNodes.clear();
+  expect(harness.node("p1", capableNode).encryption?.phase).toBe("probing");
 });
 
 test.each([

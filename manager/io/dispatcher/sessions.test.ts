@@ -84,7 +84,7 @@ function getVersion(world: TestLeader, name: string): number {
 
 function join(world: TestLeader, name: string): void {
   const nodeId = asId<"node">(name);
-  world.mustRun({ kind: "joinNode", nodeId, role: "worker", availability: "active", dataPathAddress: "1.2.3.4" });
+  world.mustRun({ kind: "joinNode", nodeId, role: "worker", availability: "active", dataPathAddress: "192.168.3.4" });
 }
 
 /**

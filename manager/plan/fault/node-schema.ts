@@ -73,7 +73,7 @@ const validateNode = object({
       unreachablePeers: optional(list(text)),
       lossyPeers: optional(list(text)),
       engineLabels: optional(labels),
-      encryption: optional(object({ problem: text })),
+      encryption: optional(object({ problem: text, unreachedPeers: optional(list(text)) })),
       plugins: optional(list(object({ type: text, name: text }))),
     }),
   ),

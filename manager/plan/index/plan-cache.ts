@@ -1,6 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
-import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
@@ -154,7 +153,7 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
         clusterIndex.queue.wakeVolumeUsers();
       return;
     case "cluster":
-      if (isMeshEncrypted(write.before) !== isMeshEncrypted(write.after)) clusterIndex.queue.wake("all");
+      if (write.before?.encryption !== write.after?.encryption) clusterIndex.queue.wake("all");
       return;
     default:
       return;

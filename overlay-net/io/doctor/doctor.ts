@@ -10,7 +10,7 @@ import { raiseMtuForIpv6 } from "../../ipam/dual-stack.ts";
 import { getNodeGateway } from "../../ipam/node-index.ts";
 import { getProbeAddress } from "../../mesh/liveness.ts";
 import { buildVipRules } from "../../nft/vip-rules.ts";
-import { getOverlayMtu, getTunnelNamespacePath, wireguardOverhead } from "../../wireguard/tunnel.ts";
+import { getOverlayMtu, getTunnelNamespacePath, hasTunnelMtu, wireguardOverhead } from "../../wireguard/tunnel.ts";
 import { readNameservers, type UpstreamOptions } from "../dns/upstream.ts";
 import type { AttachmentStore } from "../driver/attachment-store.ts";
 import { isNamespace } from "../host/namespace.ts";
@@ -165,10 +165,10 @@ function probeEndpoint(
 }
 
 export function findOversizedNetworks({ self, networks }: DesiredDataPlane, meshMtu: number): readonly ProbeResult[] {
-  const unencryptedMtu = meshMtu + (isMeshEncrypted(self) ? wireguardOverhead : 0);
+  const unencryptedMtu = meshMtu + (hasTunnelMtu(self, isMeshEncrypted(self)) ? wireguardOverhead : 0);
   return [...networks.values()].flatMap((network) => {
     const { name, mtu, isEncrypted } = network;
-    const maxMtu = getOverlayMtu(unencryptedMtu, isEncrypted);
+    const maxMtu = getOverlayMtu(unencryptedMtu, hasTunnelMtu(self, isEncrypted));
     // The MTU of a dual-stack network is never below the IPv6 minimum, regardless of the network's MTU option.
     return mtu > raiseMtuForIpv6(network, maxMtu)
       ? [

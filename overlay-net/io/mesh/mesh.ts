@@ -3,6 +3,7 @@ import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
 import { diffPeerTable, observePeerTable } from "../../links/peer-table.ts";
+import { matchesVxlanSettings } from "../../links/vxlan.ts";
 import { needsIpv6Routing } from "../../mesh/ipv6.ts";
 import {
   getMeshPeers,
@@ -12,6 +13,7 @@ import {
   planMeshRemoval,
   planMeshSetup,
 } from "../../mesh/links.ts";
+import { buildReceiverRules, getLoopbackPeer, getMeshReceiver, receiverTable } from "../../mesh/receiver.ts";
 import {
   buildHostRules,
   buildNonIncrementalHostRules,
@@ -66,11 +68,13 @@ export class Mesh {
   #udpPorts: string | undefined;
   readonly #zones: OptionalTable;
   readonly #retries: OptionalTable;
+  readonly #receiver: OptionalTable;
 
   constructor(options: MeshOptions) {
     this.#options = options;
     this.#zones = new OptionalTable(options.host, zoneTable);
     this.#retries = new OptionalTable(options.host, retryTable);
+    this.#receiver = new OptionalTable(options.host, receiverTable);
   }
 
   /**
@@ -103,6 +107,7 @@ export class Mesh {
   async isIntact(): Promise<boolean> {
     if (this.#rules !== undefined && !(await this.#options.host.hasTables(hostTables))) return false;
     if (!(await this.#zones.isIntact()) || !(await this.#retries.isIntact())) return false;
+    if (!(await this.#receiver.isIntact())) return false;
     if (this.#links === undefined || this.#applied === undefined) return true;
     const { desired, mtu } = this.#applied;
     if (usesIpv6Underlay(desired) && !(await this.#options.host.hasTables(["ip6 skein"]))) return false;
@@ -122,6 +127,7 @@ export class Mesh {
     await this.#options.host.nft(hostTablesDeletionScript);
     await this.#zones.remove();
     await this.#retries.remove();
+    await this.#removeReceiver();
     await this.#options.host.applyIgnoringMissing(planMeshRemoval(await this.#observe(), meshPool));
   }
 
@@ -130,17 +136,34 @@ export class Mesh {
     if (this.#links === inputs) return;
     this.#links = undefined;
     const { host } = this.#options;
+    const receiver = getMeshReceiver(desired.self, mtu);
+    const currentReceiver = (await host.links()).find(({ name }) => name === linkNames.meshReceiver);
+    const keepsReceiver = receiver !== undefined && matchesVxlanSettings(currentReceiver, receiver);
+    // An outdated receiver occupies the VXLAN identifier that the new mesh0 needs.
+    if (currentReceiver !== undefined && !keepsReceiver) await this.#removeReceiver();
     await this.#setUp(desired, mtu);
     enableForwarding();
     setSysctls({ ...meshSysctls, ...getIpv6Sysctls(linkNames.mesh, needsIpv6Routing(desired)) });
     const found = await host.peers();
     // IPv6 neighbours are managed by Ipv6Router.
     const neighbours = found.neighbours.filter(({ address = "" }) => getFamily(address) === 4);
-    await host.change(
-      diffPeerTable(observePeerTable({ ...found, neighbours }, meshLinks), getMeshPeers(desired), meshLinks),
-    );
+    const peers = [...getMeshPeers(desired), ...(receiver === undefined ? [] : [getLoopbackPeer(desired.self)])];
+    await host.change(diffPeerTable(observePeerTable({ ...found, neighbours }, meshLinks), peers, meshLinks));
+    if (receiver !== undefined) {
+      const link = linkNames.meshReceiver;
+      const underlay = isMeshEncrypted(desired.self) ? host : await this.#options.wireguard();
+      if (!keepsReceiver)
+        await underlay.change([{ do: "addVxlan", link, namespace: "/proc/self/ns/net", ...receiver }]);
+      await this.#receiver.apply(buildReceiverRules());
+      await host.change([{ do: "up", link }]);
+    }
     this.#links = inputs;
     this.#applied = { desired, mtu };
+  }
+
+  async #removeReceiver(): Promise<void> {
+    await this.#receiver.remove();
+    await this.#options.host.applyIgnoringMissing([{ do: "deleteLink", link: linkNames.meshReceiver }]);
   }
 
   async #setUp(desired: DesiredDataPlane, mtu: number): Promise<void> {

@@ -3,7 +3,7 @@ import { type DesiredDataPlane, getVxlanInnerMtu } from "../../desired-state.ts"
 import { raiseMtuForIpv6 } from "../../ipam/dual-stack.ts";
 import { linkNames } from "../../links/names.ts";
 import type { Link } from "../../netlink/observed.ts";
-import { getMeshMtu, getOverlayMtu } from "../../wireguard/tunnel.ts";
+import { getMeshMtu, getOverlayMtu, hasTunnelMtu } from "../../wireguard/tunnel.ts";
 import type { AttachmentStore, NetworkRecord } from "../driver/attachment-store.ts";
 import { isNamespace } from "../host/namespace.ts";
 import { getTaskLinkSysctls, setSysctls } from "../host/sysctl.ts";
@@ -44,7 +44,7 @@ export class EndpointMtus {
   getMtu(network: NetworkRecord, self: SelfItem, pathMtu = this.#underlay.getTunnelMtu(self.dataPathAddress)): number {
     const innerMtu = getVxlanInnerMtu(pathMtu, self);
     if (network.kind === "gateway") return getMeshMtu(self, innerMtu);
-    return network.mtu ?? raiseMtuForIpv6(network, getOverlayMtu(innerMtu, network.isEncrypted));
+    return network.mtu ?? raiseMtuForIpv6(network, getOverlayMtu(innerMtu, hasTunnelMtu(self, network.isEncrypted)));
   }
 
   /** Returns the MTU for an endpoint that the caller is about to create, and records that MTU. */

@@ -2,7 +2,13 @@ import type { SelfItem } from "../../../model/task/assignment.ts";
 import type { DesiredDataPlane, DesiredNetwork } from "../../desired-state.ts";
 import { type Endpoint, planOverlayEndpoint } from "../../links/endpoint.ts";
 import { linkNames } from "../../links/names.ts";
-import { getOverlayPeers, getReturnPeers, overlayLinks, planOverlaySetup } from "../../links/overlay.ts";
+import {
+  getOverlayPeers,
+  getReturnPeers,
+  type OverlaySetup,
+  overlayLinks,
+  planOverlaySetup,
+} from "../../links/overlay.ts";
 import { buildPeerTable, diffPeerTable, observePeerTable, type PeerTable } from "../../links/peer-table.ts";
 import { buildNotrackRules } from "../../links/subnet-routes.ts";
 import type { AddressMapping, UplinkNetwork } from "../../links/uplink.ts";
@@ -20,6 +26,7 @@ export interface OverlaySettings {
   readonly vni: number;
   readonly mtu: number;
   readonly isEncrypted?: boolean;
+  readonly followsCluster?: true;
   /** Set for a dual-stack network. */
   readonly ipv6?: object;
 }
@@ -43,6 +50,9 @@ export class Overlay {
   #mappings: Parameters<Uplink["set"]> | undefined;
   /** The kernel state after the last successful change. Undefined if the state must be read from the kernel again. */
   #appliedSettings: string | undefined;
+  #vxlans: OverlaySetup["vxlans"] = {};
+  /** The VXLAN that `#table` describes. */
+  #sender: string | undefined;
   #table: PeerTable | undefined;
   /** The serialized tasks and nodes that were last applied. */
   #remotes: string | undefined;
@@ -150,6 +160,7 @@ export class Overlay {
       self.dataPathPort,
       self.slice,
       isBehindNat,
+      self.encryption?.phase,
     ]);
     if (this.#appliedSettings === serializedSettings && isNamespace(this.path)) return;
     // If another process has removed the namespace, any open connections refer to the old namespace and must be closed.
@@ -159,24 +170,30 @@ export class Overlay {
     const stack = this.#getStack();
     const setup = planOverlaySetup(settings, { ...self, isBehindNat }, { namespace, links: await stack.links() });
     await stack.change(setup.before);
-    const underlay = settings.isEncrypted === true ? await this.#context.wireguard() : this.#context.host;
-    await underlay.change(setup.host);
+    await this.#context.host.change(setup.host);
+    if (setup.tunnel.length > 0) await (await this.#context.wireguard()).change(setup.tunnel);
     await stack.change(setup.after);
+    this.#vxlans = setup.vxlans;
     if (settings.ipv6 !== undefined) setSysctls(getIpv6Sysctls(linkNames.bridge, true), namespace);
     this.#appliedSettings = serializedSettings;
   }
 
   async #setRemotes(network: DesiredNetwork, { self, peers: nodes }: DesiredDataPlane): Promise<void> {
+    const vxlan = this.#vxlans[network.isEncrypted === true ? "tunnel" : "host"];
+    // Tunnel addresses on the host's VXLAN would send plaintext over the default route.
+    if (vxlan === undefined) throw new Error(`the encryption of network ${network.name} has changed during its set-up`);
+    if (vxlan !== this.#sender) [this.#sender, this.#table, this.#isTransit] = [vxlan, undefined, undefined];
+    const links = { ...overlayLinks, vxlan };
     const isTransit = network.isTransit === true;
     if (isTransit !== this.#isTransit && (this.#isTransit === true || hasPrimary(network))) {
-      await this.#getStack().change([{ do: "setHairpin", link: linkNames.vxlan, isOn: isTransit }]);
+      await this.#getStack().change([{ do: "setHairpin", link: vxlan, isOn: isTransit }]);
       this.#isTransit = isTransit;
     }
     const nodeStates = nodes.map(({ slice, dataPathAddress, isDown }) => [slice, dataPathAddress, isDown]);
     const serializedRemotes = JSON.stringify([network.remotes, network.locals, nodeStates]);
     if (this.#table !== undefined && this.#remotes === serializedRemotes) return;
     const peers = [...getOverlayPeers(network.remotes), ...getReturnPeers(network, nodes)];
-    const change = diffPeerTable(this.#table ?? (await this.#readTable()), peers, overlayLinks);
+    const change = diffPeerTable(this.#table ?? observePeerTable(await this.#getStack().peers(), links), peers, links);
     this.#table = undefined; // The kernel state is unknown until the change has succeeded.
     const stack = this.#getStack();
     await stack.change(change);
@@ -190,12 +207,8 @@ export class Overlay {
         throw error;
       });
     }
-    this.#table = buildPeerTable(peers, overlayLinks);
+    this.#table = buildPeerTable(peers, links);
     this.#remotes = serializedRemotes;
-  }
-
-  async #readTable(): Promise<PeerTable> {
-    return observePeerTable(await this.#getStack().peers(), overlayLinks);
   }
 
   #getStack(): NetworkStack {

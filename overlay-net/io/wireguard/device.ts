@@ -70,6 +70,7 @@ export class WireguardDevice {
     await stack.change([
       { do: "addAddress", link, address: `${getTunnelAddress(nodeIndex)}/16` },
       { do: "up", link },
+      { do: "up", link: "lo" },
     ]);
   }
 

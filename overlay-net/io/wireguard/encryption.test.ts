@@ -34,12 +34,19 @@ async function startWith(secret: string): Promise<unknown> {
   return ensure.mock.lastCall?.[0].peers.map(({ presharedKey }) => presharedKey);
 }
 
-test("keeps the swarm's encryption secret until the host reboots", async () => {
+test("keeps the swarm's encryption secret with its key", async () => {
   const keys = await startWith("secret");
   expect(keys).toHaveLength(1);
   expect(await startWith("")).toEqual(keys);
   rmSync(options.keyDir, { recursive: true });
   expect(await startWith("")).toEqual([]);
+});
+
+test("adopts the keys of the previous version", () => {
+  const { publicKey } = createKeyPair(`${directory}/previous`, 0);
+  const keyDir = `${directory}/adopted`;
+  new Encryption({ ...options, keyDir, previousKeyDir: `${directory}/previous` }).state();
+  expect(new Encryption({ ...options, keyDir }).state().publicKey).toBe(publicKey);
 });
 
 test("removes a device that was never moved into its namespace", async () => {

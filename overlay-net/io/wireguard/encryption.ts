@@ -1,16 +1,27 @@
 import { rmSync } from "node:fs";
 import { getErrorMessage } from "../../../base/error.ts";
 import { getEncryption, type NodeEncryption } from "../../../model/network/encryption.ts";
+import type { PeerItem } from "../../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { buildWireguardPeers } from "../../wireguard/config.ts";
-import { isNextToRotate } from "../../wireguard/tunnel.ts";
+import { getTunnelAddress, getTunnelNamespacePath, isNextToRotate } from "../../wireguard/tunnel.ts";
 import type { NetworkStack } from "../kernel/network-stack.ts";
 import { SerialQueue } from "../serial-queue.ts";
 import { findMissingPrerequisite } from "./commands.ts";
 import { type DeviceOptions, WireguardDevice } from "./device.ts";
-import { createKeyPair, createPresharedKeyDeriver, type KeyPair, persistSecret, readKeyPair } from "./keys.ts";
+import {
+  adoptKeys,
+  createKeyPair,
+  createPresharedKeyDeriver,
+  type KeyPair,
+  persistSecret,
+  readKeyPair,
+} from "./keys.ts";
+import { PhaseReport } from "./phase-report.ts";
 
 export interface EncryptionOptions extends DeviceOptions {
+  /** The directory in which the previous version keeps its keys. */
+  readonly previousKeyDir?: string | undefined;
   readonly log: (message: string, error?: unknown) => void;
   /**
    * Returns whether any container is attached to an encrypted network, even if that network has been removed from the
@@ -35,6 +46,10 @@ const rotationDelayMs = { least: 1_000, most: 12_000 } as const;
  * work.
  */
 export class Encryption {
+  readonly phase = new PhaseReport(
+    (peer) => this.#probe(peer),
+    () => this.#listener(this.state()),
+  );
   readonly #options: EncryptionOptions;
   readonly #device: WireguardDevice;
   readonly #queue = new SerialQueue();
@@ -50,6 +65,7 @@ export class Encryption {
   constructor(options: EncryptionOptions) {
     this.#options = options;
     this.#device = new WireguardDevice(options);
+    if (options.previousKeyDir !== undefined) adoptKeys(options.previousKeyDir, options.keyDir);
     this.#key = readKeyPair(options.keyDir);
   }
 
@@ -57,7 +73,7 @@ export class Encryption {
   state(): NodeEncryption {
     const [key, failure] = [this.#key, this.#failure];
     const problem = findMissingPrerequisite() ?? (failure && failure.count >= maxFailures ? failure.message : "");
-    return { problem, ...(key && { publicKey: key.publicKey, generation: key.generation }) };
+    return { problem, ...(key && { publicKey: key.publicKey, generation: key.generation }), ...this.phase.current };
   }
 
   /** Calls the listener when the state may have changed. */
@@ -96,7 +112,8 @@ export class Encryption {
 
   async remove(): Promise<void> {
     await this.#queue.run(() => this.#device.remove());
-    rmSync(this.#options.keyDir, { recursive: true, force: true });
+    const { keyDir, previousKeyDir = keyDir } = this.#options;
+    for (const directory of [previousKeyDir, keyDir]) rmSync(directory, { recursive: true, force: true });
     this.#key = undefined;
     this.#inputs = undefined;
     this.#failure = undefined;
@@ -108,6 +125,14 @@ export class Encryption {
   /** Releases this process's resources. The device stays in place, so traffic keeps flowing. */
   close(): Promise<void> {
     return this.#queue.run(() => this.#device.close());
+  }
+
+  /** A response proves that packets pass in both directions. */
+  async #probe({ slice, wireguard }: PeerItem): Promise<boolean> {
+    if (wireguard === undefined) return false;
+    const { checkReachable } = await import("../doctor/probes.ts");
+    await checkReachable(getTunnelAddress(slice), getTunnelNamespacePath(this.#options.directory));
+    return true;
   }
 
   #isNeeded({ self, networks }: DesiredDataPlane): boolean {

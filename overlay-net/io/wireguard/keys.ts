@@ -29,13 +29,13 @@ export function readKeyPair(directory: string): KeyPair | undefined {
     // The cast is safe because only createKeyPair writes this file.
     return JSON.parse(readFileSync(`${directory}/key.json`, "utf8")) as KeyPair;
   } catch {
-    return undefined; // No key has been created yet, or the host has rebooted.
+    return undefined; // No key has been created yet.
   }
 }
 
 /**
  * Returns the swarm's encryption secret, and stores it next to the private key. The secret needs its own file, because
- * the assignments on disk do not contain it. After a reboot, returns undefined until the node has reached a leader.
+ * the assignments on disk do not contain it.
  */
 export function persistSecret(directory: string, assigned: string): string | undefined {
   const storedSecret = existsSync(`${directory}/secret`) ? readFileSync(`${directory}/secret`, "utf8") : undefined;
@@ -44,9 +44,17 @@ export function persistSecret(directory: string, assigned: string): string | und
   return assigned;
 }
 
+/** Copies the keys, unless `to` has its own. A new key would interrupt the traffic until a leader has distributed it. */
+export function adoptKeys(from: string, to: string): void {
+  for (const name of ["key.json", "secret"]) {
+    if (existsSync(`${from}/${name}`) && !existsSync(`${to}/${name}`))
+      store(to, name, readFileSync(`${from}/${name}`, "utf8"));
+  }
+}
+
 function store(directory: string, name: string, content: string): void {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  writeFileSync(`${directory}/${name}.new`, content, { mode: 0o600 });
+  writeFileSync(`${directory}/${name}.new`, content, { mode: 0o600, flush: true });
   renameSync(`${directory}/${name}.new`, `${directory}/${name}`);
 }
 

@@ -77,6 +77,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/nodes/:id/usage": () => [],
   "/skein/v1/services/:id/usage": () => [],
   "/skein/v1/tasks/:id/usage": () => [],
+  "/skein/v1/encryption": () => ["/skein/v1/encryption"],
   "/skein/v1/images": () => ["/skein/v1/images", "/skein/v1/images?stack=shop"],
   "/skein/v1/volumes": () => ["/skein/v1/volumes"],
   "/skein/v1/backup": () => [],

@@ -5,12 +5,14 @@ import { installPackages } from "../../../deploy/setup/packages.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
 import { labName, root } from "../harness/cluster.ts";
 import { debianPackage } from "../harness/debian-package.ts";
+import { capturePackets } from "../harness/packet-capture.ts";
 import { BackgroundCommand, counterStack, waitForInstallation } from "./helpers.ts";
 import { SshLab, sudoPassword } from "./ssh-lab.ts";
 
 /* Tests `skein machine` against hosts with sshd, sudo and systemd. Each test continues from the previous test's state. */
 
-const lab = new SshLab(`${labName.slice(0, 6)}set`, { managers: 3, workers: 1 });
+const name = `${labName.slice(0, 6)}set`;
+const lab = new SshLab(name, { managers: 3, workers: 1 });
 const managers = "root@m1 alice@m2 bob@m3";
 let skein: string;
 
@@ -127,5 +129,14 @@ test("encrypts a cluster whose nodes use public addresses", async () => {
   const line = "init --name public --subnet 203.0.113.0/24 root@m1 bob@w1";
   expect(await expectSuccess(line)).toContain("encrypted with WireGuard");
   expect(await lab.sh("client", "skein doctor")).toMatch(/encryption-port +ok/);
+  // The doctor sends traffic over the routing mesh.
+  const doctor = (): Promise<string> => lab.sh("client", "skein doctor");
+  const capture = await capturePackets("w1", doctor, {
+    name,
+    getAddress: (host) => lab.plan(host).address,
+    runOnClient: (command) => lab.sh("client", `bash --norc -c '${command}'`),
+  });
+  expect(capture).toContain("203.0.113.2.4790");
+  expect(capture).not.toContain("vni 4095");
   expect(await expectSuccess(line)).toMatch(/w1 .*none \(already a node\)/);
 });

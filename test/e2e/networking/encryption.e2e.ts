@@ -99,9 +99,10 @@ afterAll(async () => {
   await skein("m1", "swarm", "update", "--encrypt=false");
   await docker("m1", "stack", "rm", "safe");
   await removeAllServices();
-  const remains = "ls -d /run/skein/wireguard-* /run/wireguard/*.sock 2>/dev/null || true";
+  const remains = (host: string): string =>
+    `ls -d ${getNetworkDirectory(host)}/keys /run/wireguard/*.sock 2>/dev/null || true`;
   for (const host of nodeNames)
-    await eventually(`${host} to remove WireGuard`, async () => (await sh(host, remains)) === "");
+    await eventually(`${host} to remove WireGuard`, async () => (await sh(host, remains(host))) === "");
 });
 
 test("a packet capture shows plaintext only for the unencrypted network", async () => {
@@ -115,13 +116,13 @@ test("uses a separate preshared key for each pair of nodes", async () => {
   const devices = await Promise.all(nodeNames.map(readWireguardConfig));
   const preshared = new Set(devices.flatMap(({ peers }) => peers.map(({ presharedKey }) => presharedKey)));
   expect(preshared.size).toBe(10);
-  const swarmSecret = await sh("w1", "cat /run/skein/wireguard-*/secret");
+  const swarmSecret = await sh("w1", `cat ${getNetworkDirectory("w1")}/keys/secret`);
   const keys = [swarmSecret, ...preshared, ...devices.map(({ privateKey }) => privateKey)].flatMap((key) => [
     "-e",
     key,
   ]);
   const files = lab.nodes.flatMap(({ stateDirectory, skeinLog }) => [`${stateDirectory}/skein`, skeinLog]);
-  expect((await lab.exec("client", ["grep", "-rlF", ...keys, ...files])).stdout).toBe("");
+  expect((await lab.exec("client", ["grep", "-rlF", "--exclude-dir=keys", ...keys, ...files])).stdout).toBe("");
 });
 
 test("rotates all keys without packet loss", async () => {

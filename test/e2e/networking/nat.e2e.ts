@@ -84,7 +84,7 @@ test("serves overlay networks and the routing mesh on a node behind NAT", async 
   const token = await sh("m1", "docker swarm join-token -q worker");
   await sh("w1", `docker swarm join --advertise-addr eth1 --token ${token} ${lab.host("m1").address}`);
   await sh("m1", "docker network create -d overlay wide");
-  expect(await sh("m1", "docker network inspect -f {{.Options}} wide")).toContain("encrypted:");
+  expect(await sh("m1", `${skein} swarm update --encrypt`)).toContain("all overlay networks are encrypted");
   for (const [host, port] of Object.entries({ m1: 8081, w1: 8082 })) {
     const flags = `--name on-${host} --constraint node.hostname==${host} --network wide -p ${port}:80`;
     await sh("m1", `docker service create -d ${flags} busybox sh -c 'echo ${host} >index.html; httpd -f'`);

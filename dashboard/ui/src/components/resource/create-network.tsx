@@ -78,7 +78,7 @@ export function CreateNetworkDialog({ onClose }: { readonly onClose: () => void 
       />
       <CheckboxField
         label="Encrypted"
-        hint="WireGuard encrypts the traffic between nodes. This is always the case if the cluster uses --encrypt."
+        hint="WireGuard encrypts the traffic between nodes. This is always the case in an encrypted cluster."
         value={isEncrypted}
         set={setEncrypted}
       />

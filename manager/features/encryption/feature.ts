@@ -1,0 +1,30 @@
+import type { Problem } from "../../../model/api/live.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getEncryptionStatus } from "../../../model/network/encryption-progress.ts";
+import { json, readRoute } from "../../api/call.ts";
+import type { Feature } from "../feature.ts";
+
+/** Reports whether the traffic between the nodes is encrypted. */
+export const encryption: Feature = {
+  createRoutes: () => [
+    readRoute("/skein/v1/encryption", "view", async (rows) => json(200, getEncryptionStatus(rows.view()))),
+  ],
+  findClusterProblems: findEncryptionProblems,
+};
+
+function findEncryptionProblems(view: View): readonly Problem[] {
+  const cluster = view.cluster();
+  const { State, WaitingFor } = getEncryptionStatus(view);
+  if (cluster === undefined || State !== "enabling") return [];
+  return [
+    {
+      id: "encryption",
+      level: "warning",
+      about: { kind: "swarm", id: cluster.id, name: cluster.spec.Name },
+      title: "Traffic between the nodes is not encrypted yet",
+      cause: WaitingFor.slice(0, 3).join("; "),
+      since: cluster.meta.updatedAt,
+      command: "skein doctor",
+    },
+  ];
+}
