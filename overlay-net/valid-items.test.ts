@@ -166,7 +166,7 @@ function buildAllRules(list: readonly AssignmentItem[], reportInvalid?: InvalidI
   const overlays = [...desired.networks.values()].flatMap((network) => {
     const setup = planOverlaySetup(network, desired.self, { namespace: `/run/${network.id}`, links: [] });
     const peers = diffPeerTable(empty, getOverlayPeers(network.remotes), overlayLinks);
-    return [...Object.values(setup).flat(), ...peers];
+    return [...setup.before, ...setup.host, ...setup.tunnel, ...setup.after, ...peers];
   });
   const mesh = [...planMeshSetup(desired, 1_450, emptyMesh), ...diffPeerTable(empty, getMeshPeers(desired), meshLinks)];
   const numbers = { indexOf: () => 1, getDescriptor: () => 1 };

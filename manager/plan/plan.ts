@@ -75,15 +75,15 @@ export function* planPausably(draft: Draft, options: PlanOptions): Pausable<{ re
   const dirty = options.cache === undefined ? "everything" : options.dirty;
   const due = cache.dueTimes.due(options.now);
   const budget = createBudget(draft.changes());
-  if (dirty === "everything" || draft.changes().some(({ table }) => table === "node"))
-    advanceEncryption(draft, options);
   const clusterIndex = cache.begin(draft);
   const errors = new PlanErrors();
   trackVolumes(draft, options.now, errors);
   trackStartFailures(draft, options.now, errors);
   const cycle: PlanContext = { now: options.now, mint: () => options.mint(), budget, clusterIndex, errors };
-  if (dirty === "everything" || due.node.length > 0 || draft.changes().some(({ table }) => table === "node"))
+  if (dirty === "everything" || due.node.length > 0 || draft.changes().some(({ table }) => table === "node")) {
     trackConditions(draft, cycle);
+    advanceEncryption(draft, [...clusterIndex.fleet.nodes()], cycle);
+  }
   const scope = getScope(draft, dirty, due, clusterIndex);
   if (scope.isAll) clusterIndex.invalidateSlots();
   else markNodeSlotsDirty(draft, clusterIndex, scope.nodes);

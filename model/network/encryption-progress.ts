@@ -12,8 +12,8 @@ const localRanges = ["127.0.0.0/8", "169.254.0.0/16", "::1/128", "fe80::/10"].fl
 );
 
 function isPublic({ dataPathAddress }: Pick<Node, "dataPathAddress">): boolean {
-  const isLocal = dataPathAddress === "" || localRanges.some((range) => isInRange(dataPathAddress, range));
-  return !isLocal && !isPrivateAddress(dataPathAddress);
+  if (dataPathAddress === "" || isPrivateAddress(dataPathAddress)) return false;
+  return !localRanges.some((range) => isInRange(dataPathAddress, range));
 }
 
 /** Returns whether traffic between these nodes crosses a public network. */

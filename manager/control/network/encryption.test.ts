@@ -7,7 +7,7 @@ import { getEncryptionStatus } from "../../../model/network/encryption-progress.
 import type { Network } from "../../../model/network/network.ts";
 import { versionLabel } from "../../../model/node/node.ts";
 import { parseDescription } from "../../../model/parse/node-message.ts";
-import { isDesiredAlive } from "../../../model/task/task.ts";
+import { isAssigned, isDesiredAlive } from "../../../model/task/task.ts";
 import { token } from "../../../overlay-net/nft/script.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { encryption as feature } from "../../features/encryption/feature.ts";
@@ -161,10 +161,11 @@ test("rejects a public node while any node lacks WireGuard, unless encryption is
 test("gives the first public nodes of a private cluster no networked tasks until the cluster is encrypted", () => {
   const harness = pair().node("p1", capableNode).node("p2", capableNode);
   harness.network("plain", {});
-  expect(harness.service("mode=global", "network=plain").placed).not.toContain("p1");
-  expect(harness.placed).not.toContain("p2");
+  harness.service("global", "network=plain");
+  const listNodesInUse = () => [...harness.state.tasks()].filter(isAssigned).map(({ nodeId }) => nodeId).sort();
+  expect(listNodesInUse()).toEqual(["m1", "w1"]);
   harness.confirm("probing", "m1", "w1", "p1", "p2");
-  expect(harness.placed).toEqual(expect.arrayContaining(["m1", "w1", "p1", "p2"]));
+  expect(listNodesInUse()).toEqual(["m1", "p1", "p2", "w1"]);
 });
 
 test("switches an existing cluster on public addresses once its last node is upgraded", () => {

@@ -42,24 +42,23 @@ export function updateEncryption(draft: Draft, context: Minter): void {
   if (after === undefined) return;
   if (isRequested || (after.covers !== "nothing" && !isSame(before, after))) rejectPublishedPort(draft, after.port);
   if (before?.covers !== "mesh") for (const node of draft.nodes()) requireEncryption(draft, node);
-  advanceEncryption(draft, context);
+  advanceEncryption(draft, [...draft.nodes()], context);
 }
 
 /** Takes the steps towards the requested state that all nodes are ready for. Runs whenever a node has changed. */
-export function advanceEncryption(draft: Draft, context: Minter): void {
+export function advanceEncryption(draft: Draft, nodes: readonly Node[], context: Minter): void {
   for (;;) {
     const cluster = draft.cluster();
     if (cluster === undefined) return;
-    const phase = getNextPhase(draft, cluster);
+    const phase = getNextPhase(draft, cluster, nodes);
     if (phase === cluster.encryption?.phase) return;
     store(draft, phase === undefined ? {} : { phase }, context);
   }
 }
 
-function getNextPhase(draft: Draft, cluster: Cluster): EncryptionPhase | undefined {
+function getNextPhase(draft: Draft, cluster: Cluster, nodes: readonly Node[]): EncryptionPhase | undefined {
   const phase = cluster.encryption?.phase;
   const index = phase === undefined ? -1 : encryptionPhases.indexOf(phase);
-  const nodes = [...draft.nodes()];
   if (!shouldEncrypt(cluster, nodes)) {
     if (nodes.length === 1) return undefined;
     return phase === undefined || listDisablingObstacles(cluster, nodes).length > 0

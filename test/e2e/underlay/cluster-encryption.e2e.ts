@@ -11,10 +11,7 @@ import { freshLab, getContainer, onHost, polling } from "./traffic.ts";
 
 const secret = "attack-at-dawn";
 
-beforeAll(async () => {
-  await freshLab({ managers: 1, workers: 1 });
-  await deploy();
-});
+beforeAll(() => freshLab({ managers: 1, workers: 1 }));
 afterAll(() => lab.down());
 
 async function deploy(): Promise<void> {
@@ -77,6 +74,7 @@ async function underLoad(work: () => Promise<void>): Promise<void> {
 const listContainers = (): Promise<string[]> => Promise.all(["m1", "w1"].map((host) => engine(host, "ps", "-q")));
 
 test("`--encrypt` waits for a closed port, and then encrypts existing networks without failing a connection", async () => {
+  await deploy();
   const containers = await listContainers();
   const rules = "chain in { type filter hook input priority 0; udp dport 4790 drop; }";
   await onHost("w1", `nft 'table inet closed { ${rules}; }'`);
