@@ -507,7 +507,10 @@ class WorkerImpl implements Worker {
   #onAssignments(assignments: Assignments, complete: boolean): void {
     const first = complete && !this.#hasCompleteAssignments;
     if (complete) this.#hasCompleteAssignments = true;
+    const previousPhase = getEncryptionPhase(this.#assignments);
     const changes = this.#applyAssignments(assignments);
+    // With an earlier phase on its disk, the node would send plaintext after a power failure.
+    if (getEncryptionPhase(this.#assignments) !== previousPhase) void this.#logSaveFailure(this.#store.save());
     const update = {
       assignments: this.#assignments,
       changes,
@@ -812,6 +815,11 @@ class WorkerImpl implements Worker {
  * from the engine and the leader.
  */
 const saveDelayMs = 1_000;
+
+function getEncryptionPhase(assignments: Assignments): string | undefined {
+  const self = assignments.get("self");
+  return self?.kind === "self" ? self.encryption?.phase : undefined;
+}
 /** By default, unused images are removed when usage of the engine's disk exceeds this fraction. */
 const defaultImageDiskLimit = 0.85;
 

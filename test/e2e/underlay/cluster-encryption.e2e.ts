@@ -44,8 +44,8 @@ async function fetchBothWays(): Promise<void> {
 }
 
 async function expectEncrypted(work = fetchBothWays): Promise<void> {
-  const capture = await capturePackets("w1", work);
-  expect(capture).toContain(".4790: UDP");
+  const capture = await capturePackets("m1", work);
+  expect(capture).toContain(".4790 > ");
   expect(capture).not.toContain(secret);
   expect(capture).not.toContain(".4789:");
 }
