@@ -35,6 +35,7 @@ export class ExampleCluster {
     engineLabels: { ...description.engineLabels, ...(name === "m1" && { [apiLabel]: `tcp://${this.apiAddress}` }) },
     // This cluster has no data plane, so it can report IPv6 support even if the kernel has none.
     hasIpv6: true,
+    encryption: { problem: "" },
   }));
   /** The address of m1's TLS API endpoint. */
   apiAddress = "";

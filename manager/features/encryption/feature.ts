@@ -1,14 +1,12 @@
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getEncryptionStatus } from "../../../model/network/encryption-progress.ts";
-import { json, readRoute } from "../../api/call.ts";
 import type { Feature } from "../feature.ts";
+import { encryptionRoutes } from "./api/routes.ts";
 
 /** Reports whether the traffic between the nodes is encrypted. */
 export const encryption: Feature = {
-  createRoutes: () => [
-    readRoute("/skein/v1/encryption", "view", async (rows) => json(200, getEncryptionStatus(rows.view()))),
-  ],
+  createRoutes: encryptionRoutes,
   findClusterProblems: findEncryptionProblems,
 };
 
