@@ -162,7 +162,11 @@ test("gives the first public nodes of a private cluster no networked tasks until
   const harness = pair().node("p1", capableNode).node("p2", capableNode);
   harness.network("plain", {});
   harness.service("global", "network=plain");
-  const listNodesInUse = () => [...harness.state.tasks()].filter(isAssigned).map(({ nodeId }) => nodeId).sort();
+  const listNodesInUse = () =>
+    [...harness.state.tasks()]
+      .filter(isAssigned)
+      .map(({ nodeId }) => nodeId)
+      .sort();
   expect(listNodesInUse()).toEqual(["m1", "w1"]);
   harness.confirm("probing", "m1", "w1", "p1", "p2");
   expect(listNodesInUse()).toEqual(["m1", "p1", "p2", "w1"]);
