@@ -4,6 +4,7 @@ import { getRegistryAuthHeader } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, durationFlag, type FlagValues } from "../flag.ts";
+import { isPublicAddress } from "../machine/addresses.ts";
 import { checkInstallation, checkNewNode, throwIfProblems } from "../machine/checks.ts";
 import { inspectHosts } from "../machine/facts.ts";
 import { createHostFactory, passwordStdinFlag } from "../machine/host.ts";
@@ -359,7 +360,9 @@ async function getPreparationSteps(
   const { catalog, snapshot, machines, plan } = await inspect(context, takeover, values);
   if (values["discard-anonymous-volumes"] === true)
     await confirmDataLoss(context, { yes: values.yes, summary: "The data in anonymous volumes will be lost." });
-  const encrypt = snapshot.networks.some(({ Options }) => Object.hasOwn(Options ?? {}, "encrypted"));
+  const encrypt =
+    snapshot.nodes.some(({ Status }) => isPublicAddress(Status.Addr)) ||
+    snapshot.networks.some(({ Options }) => Object.hasOwn(Options ?? {}, "encrypted"));
   const create: ServiceCreator = async (spec) => {
     const { Image } = spec.TaskTemplate.ContainerSpec;
     const registryAuth = values["with-registry-auth"]

@@ -61,7 +61,7 @@ export function formatPlan(snapshot: Snapshot, { services, volumes, warnings }: 
         [...volumes].map(([name, nodes]) => `${name} (${listNodes(nodes)})`),
       ),
       "Registry credentials: not copied. For private images, run `skein takeover start` with --with-registry-auth",
-      `Ports to open between the nodes: ${ports.cluster}/tcp, ${ports.dataPath}/udp, and ${ports.encryption}/udp for encrypted networks`,
+      `Ports to open between the nodes: ${ports.cluster}/tcp, ${ports.dataPath}/udp, and ${ports.encryption}/udp for public addresses or encrypted networks`,
     ].join("\n"),
     `Expected downtime: all services restart once, at the same time. Stopping takes up to ${formatLongestDuration(getStopTime)}. Starting takes as long as ` +
       `the applications need${healthWait === "0s" ? "" : `, and up to ${healthWait} more until the next health check`}.`,

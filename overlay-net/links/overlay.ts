@@ -29,7 +29,7 @@ export interface OverlaySetup {
 }
 
 /** The namespace of a VXLAN's UDP socket. */
-export type Transport = "host" | "tunnel";
+type Transport = "host" | "tunnel";
 
 /**
  * Returns the changes that repair an overlay's namespace, given its current links. All lists are empty if nothing is
