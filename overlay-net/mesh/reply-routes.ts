@@ -87,7 +87,7 @@ export function planReplyRulesRemoval(rules: readonly RuleEntry[], family: IpFam
   }));
 }
 
-export function hasRule(rules: readonly RuleEntry[], expected: MarkRule): boolean {
+function hasRule(rules: readonly RuleEntry[], expected: MarkRule): boolean {
   return rules.some(({ priority, mask }) => priority === expected.priority && mask === expected.mask);
 }
 
