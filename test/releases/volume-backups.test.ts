@@ -25,7 +25,7 @@ test.each(releases.filter((release) => !releasesWithoutBackups.includes(release)
     const rows = world.path("w1", "saved_data", "rows");
     expect(existsSync(rows)).toBe(false);
 
-    const { Runs } = await post("/skein/v1/services/saved/restore", {});
+    const { Runs } = await post("/skein/v1/services/saved/restore?accept=*", {});
     const run = await until("the restore to end", async () => {
       const { body } = await world.request("GET", `/skein/v1/backups/runs/${Runs[0]}`);
       return body.EndedAt !== undefined && body;

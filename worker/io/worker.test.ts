@@ -10,6 +10,7 @@ import { MemoryEngine } from "../engine/test/memory.ts";
 import { label } from "../naming.ts";
 import { sampleTask, taskWith } from "../test/sample.ts";
 import { listenTimeoutMs } from "./executor/listening.ts";
+import { StateStore } from "./state/store.ts";
 import { until, WorkerHarness } from "./test/harness.ts";
 import { RecordingDataPlane, sampleNetwork } from "./test/recording-data-plane.ts";
 
@@ -238,7 +239,8 @@ test("remembers across a restart which images were pulled for tasks", async () =
   engine.registry.add("remote:1");
   harness.leader.assign(sampleTask("t1"), { ...taskWith("t2", { Image: "remote:1" }), slot: 2 });
   const images = async (): Promise<readonly string[]> => {
-    const { images } = JSON.parse(await readFile(harness.stateFile, "utf8")) as { images: readonly [string, number][] };
+    const { nodeId } = JSON.parse(await readFile(harness.stateFile, "utf8"));
+    const { images } = await new StateStore(harness.stateDir, nodeId).load();
     return images.map(([image]) => image);
   };
   for (let run = 0; run < 2; run += 1) {
@@ -322,7 +324,7 @@ test("stores secrets in memory and configs on disk for as long as the task exist
     "/etc/app.conf",
   ]);
   await worker.stop();
-  expect(await readFile(harness.stateFile, "utf8")).not.toContain('"kind":"secret"');
+  expect(await readFile(harness.journal, "utf8")).not.toContain('"kind":"secret"');
   await harness.start();
   harness.leader.change([], ["task/t1"]);
   await until("the file is gone", () => !existsSync(source));

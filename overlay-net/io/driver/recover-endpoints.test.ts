@@ -53,7 +53,7 @@ test("restores the lost records of running containers", async () => {
     "e1-gateway": { network: "gateway", address: "10.200.3.10", sandbox },
     "e2-app": recorded,
   });
-  expect(store.network("app")).toEqual({ kind: "overlay", network: asId("n-app"), vni: 4_097 });
+  expect(store.network("app")).toEqual({ kind: "overlay", network: asId("n-app"), vni: 4_097, gateway: "" });
   expect(store.network("gateway")).toEqual({ kind: "gateway", slice: 3, gateway: "10.200.3.1" });
 });
 

@@ -97,10 +97,9 @@ test("recreates a deleted journal the next time the state is saved", async () =>
 });
 
 test("never writes a secret to disk", async () => {
-  const { disk, save } = await openDisk();
+  const { save } = await openDisk();
   await save(createState([sampleTask("t1"), { kind: "secret", id: "s1", name: "key", data: "opensesame" }]));
   expect(readFileSync(journal, "utf8")).not.toContain("opensesame");
-  await disk.close();
   expect(readFileSync(file, "utf8")).not.toContain("opensesame");
 });
 

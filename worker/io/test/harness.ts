@@ -58,7 +58,7 @@ export class WorkerHarness {
     return join(this.stateDir, "worker.json");
   }
 
-  /** The file that holds the state while the worker is running. */
+  /** The file that holds the state. */
   get journal(): string {
     return join(this.stateDir, "worker.journal");
   }
