@@ -57,6 +57,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "test/cluster/security/cfssl.test.ts": ["cfssl"],
   "test/cluster/services/volume-move-faults.long.ts": ["root", "mount namespaces", "rsync"],
   "test/cluster/ssh/sudo.long.ts": ["root", "mount namespaces", "sudo"],
+  "test/cluster/services/docker-exit-code.test.ts": ["docker CLI"],
   "test/cluster/ssh/transport.test.ts": ["docker CLI"],
   "test/differential/differential.long.ts": labNeeds,
   "test/docs/getting-started.long.ts": ["Debian mirror", "postgresql", "curl", "restic", "rsync", "haproxy", "age"],

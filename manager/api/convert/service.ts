@@ -15,6 +15,7 @@ import { failsReadyCheck } from "../../../model/task/checks.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { withTaskNetworks } from "./adjust-spec.ts";
+import { toProgressStatus } from "./docker-progress.ts";
 import { buildResponse, convertMeta, formatOptionalRfc3339, formatRfc3339, zeroTime } from "./meta.ts";
 
 export interface ServiceOptions {
@@ -37,6 +38,9 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
   const { endpoint } = service;
   const { spec } = getRequestedService(service);
   const previous = options.wasLastUpdateNoOp ? getRequestedService(service).spec : service.previousSpec;
+  const update = getIdleUpdateStatus(service) ?? convertUpdate(service);
+  // `docker service inspect` requests the defaults. An update that changes nothing keeps the status of an earlier update.
+  const isProgress = options.isForDockerCli === true && !options.insertDefaults && !options.wasLastUpdateNoOp;
   return buildResponse<Omit<answer.Service, "AutoscaleStatus" | "FollowStatus">>({
     ...convertMeta(service.id, service.meta),
     Spec: formatSpec(getRequestedService(service).spec),
@@ -53,7 +57,7 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
               ...(ip.ipv6Address && { IPv6Addr: ip.ipv6Address }),
             })),
     }),
-    UpdateStatus: getIdleUpdateStatus(service) ?? convertUpdate(service),
+    UpdateStatus: update !== undefined && isProgress ? toProgressStatus(service, update) : update,
     ServiceStatus: options.tasks && countTasks(service, options.tasks),
     Majority: keepsMajority(spec) ? getMajority(spec) : undefined,
     JobStatus: convertJob(service),
