@@ -9,7 +9,7 @@ import { backupLabel, backupLabels } from "../labels/features/backups.ts";
 import { getStandbyPolicy } from "../labels/features/standby.ts";
 import { parsePublishOn, publishOnLabel } from "../labels/load-balancing.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
-import { describeDatabasePort, listOpenDatabasePorts } from "../network/database-ports.ts";
+import { describeDatabasePort, isDatabasePort } from "../network/database-ports.ts";
 import { getFirstVersionName } from "../stack/file-versions.ts";
 import { listDataSources } from "../stack/spec.ts";
 import { formatVolumeName } from "../volume/display-name.ts";
@@ -218,8 +218,11 @@ export function keepAccess(target: ServiceSpec, current: Labels, sharers: readon
 /** Removing the port is the usual fix for a database that was open by accident. */
 function keepDatabasePortsClosed(target: ServiceSpec, current: ServiceSpec): KeptResult {
   const published = new Set(current.EndpointSpec?.Ports?.map(({ TargetPort }) => TargetPort));
-  const closed = listOpenDatabasePorts(target).filter(({ TargetPort }) => !published.has(TargetPort));
-  if (closed.length === 0 || target.EndpointSpec === undefined) return keepNothing(target);
+  const isPublic = parsePublishOn(target.Labels) === undefined;
+  const closed = (target.EndpointSpec?.Ports ?? []).filter(
+    ({ TargetPort = 0 }) => isDatabasePort(TargetPort) && !published.has(TargetPort),
+  );
+  if (!isPublic || closed.length === 0 || target.EndpointSpec === undefined) return keepNothing(target);
   const Ports = (target.EndpointSpec.Ports ?? []).filter((port) => !closed.includes(port));
   return {
     spec: { ...target, EndpointSpec: { ...target.EndpointSpec, Ports } },

@@ -99,6 +99,14 @@ test("keeps the authentication service that a kept restriction needs, with its d
   expect(cluster.runningImages).toEqual(["cache:1", "sso:1", "web:1"]);
 });
 
+test("keeps the port of a database closed that was published on all addresses", async () => {
+  await cluster.deploy({ db: "port=5432:5432 skein.publish-on=all", web: "port=81:80" });
+  await cluster.deploy({ db: "", web: "image=web:2" });
+  expect((await rollBack()).KeptDetails).toEqual(["service shop_db keeps port 5432 (PostgreSQL) closed"]);
+  const ports = ["db", "web"].map((key) => cluster.getService(key).endpoint.ports.map(({ TargetPort }) => TargetPort));
+  expect(ports).toEqual([[], [80]]);
+});
+
 test("keeps a replica count that a user has set since the deploy", async () => {
   for (const tag of [1, 2]) await cluster.deploy({ web: `image=web:${tag}` });
   cluster.updateService("web", "replicas=3");
