@@ -85,6 +85,22 @@ describe("a deploy without the .env file", () => {
     expect((await deploy(file, "--yes")).exitCode).toBe(0);
     expect((await deploy(file.replace("image: db", "image: db2"))).exitCode).toBe(0);
   });
+
+  test("is refused if an env_file is newly empty or missing, but not if it loses one of its variables", async () => {
+    const file = "{ services: { db: { image: db, env_file: [{ path: app.env, required: false }] } } }";
+    const path = join(directory, "app.env");
+    expect((await deploy(file)).exitCode).toBe(0);
+    for (const text of ["KEY=secret\nOLD=1", "KEY=secret"]) {
+      writeFileSync(path, text);
+      expect((await deploy(file)).exitCode).toBe(0);
+    }
+    const refusal = { exitCode: 1, stderr: expect.stringContaining("app.env, which is newly missing or empty") };
+    writeFileSync(path, "\n");
+    expect(await deploy(file)).toMatchObject(refusal);
+    rmSync(path);
+    expect(await deploy(file)).toMatchObject(refusal);
+    expect((await deploy("{ services: { db: { image: db } } }")).exitCode).toBe(0);
+  });
 });
 
 test("advises a secret definition that keeps a rotation", async () => {

@@ -7,6 +7,14 @@ import { variablesLabel } from "./stack.ts";
  */
 export type VariableState = "set" | "default" | "blank";
 
+/** An `env_file` is recorded like a variable, which is set if the file has any values. No variable has this prefix. */
+export const envFilePrefix = "env_file/";
+
+/** Omits the directory, which can differ between the runs of a pipeline. */
+export function toEnvFileVariable(path: string): string {
+  return envFilePrefix + path.replace(/^.*[/\\]/s, "").replaceAll(/[^\w.-]/g, "_");
+}
+
 export function parseVariables(labels: Labels): ReadonlyMap<string, VariableState> {
   const entries = labels[variablesLabel]?.split(",") ?? [];
   return new Map(

@@ -1,3 +1,4 @@
+import { toEnvFileVariable } from "../../../model/labels/variables.ts";
 import { CliError } from "../../error.ts";
 import { parseEnvFile } from "../../service/spec/environment.ts";
 import { parseKeyValues } from "../../text/strings.ts";
@@ -37,19 +38,24 @@ const envFileLongSyntax = record({ path: text, required: bool, format: oneOfStri
 /** Parses `env_file`. If two files set the same variable, the later file wins. */
 export const environmentFiles: Parser<Environment> = (value, location) => {
   const values: Record<string, string> = {};
-  const read: Parser<unknown> = (item, at) => Object.assign(values, readEnvFile(item, at, values));
+  const read: Parser<unknown> = (item, at) => {
+    const file = isString(item) ? { path: item } : envFileLongSyntax(item, at);
+    const own = readEnvFile(file, at, values);
+    recordVariable(at, toEnvFileVariable(file.path ?? ""), Object.keys(own).length > 0 ? "set" : "default");
+    return Object.assign(values, own);
+  };
   (typeof value === "string" ? read : listOf(read))(value, location);
   return values;
 };
 
 /** `earlier` holds the values from the service's preceding files. */
-function readEnvFile(value: unknown, location: SourceLocation, earlier: Variables): Readonly<Record<string, string>> {
+function readEnvFile(
+  file: ReturnType<typeof envFileLongSyntax>,
+  location: SourceLocation,
+  earlier: Variables,
+): Readonly<Record<string, string>> {
   const { source } = location;
-  const {
-    path = fail(location, "path is required"),
-    required,
-    format = source.envFileFormat,
-  } = isString(value) ? { path: value } : envFileLongSyntax(value, location);
+  const { path = fail(location, "path is required"), required, format = source.envFileFormat } = file;
   const content = readReferencedFile(path, location);
   if (content === undefined) return required === false ? {} : fail(location, `${path}: no such file`);
   if (resolve(source.directory, path) === source.replacedEnvFile)

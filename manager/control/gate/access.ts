@@ -3,7 +3,7 @@ import { flatMapPausably, type Pausable } from "../../../base/pausable.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { findAccessSources, indexAccessSettings } from "../../../model/http/inherited-access.ts";
-import { listLabeledRoutes, listWeakenedUrls } from "../../../model/http/serving-route.ts";
+import { type LabeledRoute, listLabeledRoutes, listWeakenedUrls } from "../../../model/http/serving-route.ts";
 import { parsePublishOn, publishOnLabel } from "../../../model/labels/load-balancing.ts";
 import { getRoutes, listUrlSharers } from "../../store/routes.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
@@ -25,7 +25,7 @@ function* listOpenedRoutes({ before: view, changed }: Transition): Pausable<read
       return spec === undefined ? [] : listUrlSharers(view, before, spec).filter((labels) => !owners.has(labels));
     }),
   );
-  const old = yield* flatMapPausably(routed, ({ before }) => listLabeledRoutes(before?.spec.Labels ?? {}));
+  const old = yield* flatMapPausably(routed, listPreviousRoutes);
   const updated = yield* flatMapPausably(routed, ({ after }) => listLabeledRoutes(after?.spec.Labels ?? {}));
   const others = yield* flatMapPausably(sharers, listLabeledRoutes);
   const weakened = listWeakenedUrls(old, updated, others);
@@ -63,6 +63,31 @@ function* listOpenedRoutes({ before: view, changed }: Transition): Pausable<read
         },
       ];
     });
+  });
+}
+
+/**
+ * Returns the service's previous routes, as if they already had the hosts that the write adds. A new or renamed host
+ * leads to the same pages, so it needs the restrictions that all previous hosts of its route had.
+ */
+function listPreviousRoutes({ before, after }: ServiceTransition): readonly LabeledRoute[] {
+  const old = listLabeledRoutes(before?.spec.Labels ?? {});
+  const known = new Set(old.flatMap(({ route }) => route.hosts));
+  const aliases = getRoutes(after).flatMap(({ name, port, hosts }) => {
+    const previous = old.find(({ route }) => route.name === name && route.port === port)?.route;
+    const added = hosts.filter((host) => !known.has(host));
+    return previous === undefined || added.length === 0 ? [] : [{ previous, added }];
+  });
+  return old.map(({ labels, route }) => {
+    const added = aliases
+      .filter(
+        ({ previous }) => previous.port === route.port && previous.hosts.every((host) => route.hosts.includes(host)),
+      )
+      .flatMap((alias) => alias.added);
+    return {
+      labels,
+      route: added.length === 0 ? route : { ...route, hosts: [...new Set([...route.hosts, ...added])] },
+    };
   });
 }
 

@@ -70,6 +70,30 @@ export function listLostData({ services, changed }: Transition): readonly Loss[]
   });
 }
 
+/** Lists the data of the `old` services for which one of the `successors` mounts new data at the same path. */
+export function listSwitchedData(
+  { services }: Transition,
+  old: readonly ConfiguredService[],
+  successors: readonly ServiceTransition[],
+): readonly Loss[] {
+  if (successors.length === 0) return [];
+  const known = new Set(services.flatMap(({ before }) => listDataMounts(before).map(getLocation)));
+  const added = successors.flatMap((service) => listAddedMounts(service).map((mount) => ({ service, mount })));
+  const byTarget = Map.groupBy(
+    added.filter(({ mount }) => !known.has(getLocation(mount))),
+    ({ mount }) => mount.Target,
+  );
+  return old.flatMap((before) =>
+    listValuableMounts(before).flatMap((mount): readonly Loss[] => {
+      const [next] = byTarget.get(mount.Target) ?? [];
+      if (next === undefined) return [];
+      const [from, to] = [formatLocation(mount, before), formatLocation(next.mount, next.service.after)];
+      const Message = `service ${next.service.name} replaces ${before.spec.Name}, and starts on the empty or older data of ${to}: to keep using the data, mount ${from}, and deploy with --prune. To run both services, list both in the file`;
+      return [{ Kind: "data", Name: toLossName("data", from), Service: next.service.name, Message }];
+    }),
+  );
+}
+
 function describeSwitch(from: string, old: Mount, { service: { name, after }, mount }: Use): string {
   const to = formatLocation(mount, after);
   const fix = old.Type === "bind" ? "" : ` (in a compose file, set the volume's "name")`;

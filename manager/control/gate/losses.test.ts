@@ -11,6 +11,8 @@ beforeEach(() => {
 
 const route = (options = ""): string => `skein.http.host=a.test skein.http.port=80 ${options}`;
 const allow = (blocks: string): string => route(`skein.http.allow=${blocks}`);
+const admin = (hosts: string): string =>
+  `skein.http.admin.host=${hosts} skein.http.admin.port=80 skein.http.admin.path=/admin skein.http.admin.allow=10.0.0.0/8`;
 const pg = (volume: string, tag = "16"): string => `image=postgres:${tag} volume=${volume}:/var/lib/postgresql/data`;
 const members = "hostname=db-{{.Task.Slot}} volume=db-{{.Task.Slot}}:/data";
 const variables = (record: string): string => `label=compose.variables=${record}`;
@@ -85,6 +87,18 @@ test.each<[string, StackFile, StackFile, string]>([
     "access:a.test/admin+allow",
   ],
   [
+    "a renamed host without its allow list",
+    { web: allow("10.0.0.0/8") },
+    { web: "skein.http.host=b.test skein.http.port=80" },
+    "access:b.test+allow",
+  ],
+  [
+    "a second host that serves a protected path",
+    { web: route(admin("a.test")) },
+    { web: `skein.http.host=a.test,b.test skein.http.port=80 ${admin("a.test")}` },
+    "access:b.test/admin+allow",
+  ],
+  [
     "a port that leaves loopback",
     { web: "port=81:80 skein.publish-on=127.0.0.1" },
     { web: "port=81:80" },
@@ -134,6 +148,21 @@ test.each<[string, StackFile, StackFile]>([
     { web: allow("10.0.0.0/8") },
     { web: allow("10.0.0.0/8"), api: route("skein.http.path=/api") },
   ],
+  [
+    "a renamed host with its allow list",
+    { web: allow("10.0.0.0/8") },
+    { web: "skein.http.host=b.test skein.http.port=80 skein.http.allow=10.0.0.0/8" },
+  ],
+  [
+    "a second host that protects the same path",
+    { web: route(admin("a.test")) },
+    { web: `skein.http.host=a.test,b.test skein.http.port=80 ${admin("a.test,b.test")}` },
+  ],
+  [
+    "a second public host of a service that also has a protected host",
+    { web: route(admin("c.test")) },
+    { web: `skein.http.host=a.test,b.test skein.http.port=80 ${admin("c.test")}` },
+  ],
   ["a protected site that is taken down", { web: allow("10.0.0.0/8") }, { web: "" }],
   ["a port that is closed", { web: "port=81:80 skein.publish-on=127.0.0.1" }, { web: "" }],
   ["a removed environment variable", { web: "env=KEY=1" }, { web: "" }],
@@ -149,6 +178,13 @@ test.each<[string, StackFile, StackFile]>([
 test("refuses a set that starts without its majority after it was scaled to 0", async () => {
   for (const count of [3, 0]) await cluster.deploy({ db: `replicas=${count} ${members}` });
   expect(await refuse({ db: `replicas=1 ${members}` })).toEqual(["majority:shop_db"]);
+});
+
+test("refuses a database that is renamed together with its volume, even if the old service keeps running", async () => {
+  await cluster.deploy({ db: pg("old") });
+  expect(await refuse({ pg: pg("new") }, { Prune: false })).toEqual(["old"]);
+  expect(await refuse({ other: "volume=files:/var/lib/postgresql/data" }, { Prune: false })).toEqual([]);
+  expect(await refuse({ db: pg("old"), pg: pg("new") }, { Prune: false })).toEqual([]);
 });
 
 test("accepts only the losses that the label names", async () => {
@@ -200,6 +236,13 @@ describe("a database image without a version", () => {
 describe("a secret", () => {
   const file = { web: "secret=shop_key" };
   const toSecrets = (content: string) => ({ Secrets: [cluster.admin.toFile("shop_key", content)] });
+
+  test("must not become blank, and may get its content back if it has", async () => {
+    await cluster.deploy(file, toSecrets("one"));
+    expect(await refuse(file, toSecrets("\n"))).toEqual(["variable:shop_key"]);
+    await cluster.deploy(file, toSecrets("\n"));
+    expect(await refuse(file, toSecrets("one"))).toEqual([]);
+  });
 
   test("may get new content, but not earlier content", async () => {
     for (const content of ["one", "two", "three"]) expect(await refuse(file, toSecrets(content))).toEqual([]);

@@ -7,7 +7,10 @@ import { getVersionNumber, groupVersions, rotatedLabel } from "../../../model/st
 import { isSameContent } from "../secret-config.ts";
 import type { Transition } from "./transition.ts";
 
-/** Lists the secrets that get content back which a rotation has replaced. That content may be leaked or revoked. */
+/**
+ * Lists the secrets that get content back which a rotation has replaced. That content may be leaked or revoked. Also
+ * lists the secrets that become blank, as after `echo "$UNSET" > FILE`.
+ */
 export function listRevertedSecrets({ after: view, changed }: Transition): readonly Loss[] {
   let families: ReadonlyMap<string, readonly Secret[]> | undefined;
   return changed.flatMap(({ name, before, after }) => {
@@ -19,6 +22,11 @@ export function listRevertedSecrets({ after: view, changed }: Transition): reado
     return [...new Set(dropped.map((secret) => families?.get(secret) ?? []))].flatMap((versions): readonly Loss[] => {
       const [used, next] = [old, updated].map((names) => versions.findLast(({ spec }) => names.has(spec.Name)));
       if (used === undefined || next === undefined || isSameContent(used.spec, next.spec)) return [];
+      if (isBlank(used)) return [];
+      if (isBlank(next)) {
+        const Message = `service ${name} replaces secret ${used.spec.Name} with blank content: check the variable or the command that writes the secret's file`;
+        return [{ Kind: "variable", Name: toLossName("variable", used.spec.Name), Service: name, Message }];
+      }
       const older = versions.slice(0, versions.indexOf(used)).find(({ spec }) => isSameContent(spec, next.spec));
       const mayBeOlder = isRotated(used) && !isRotated(next) && isDeployedVersionRemoved(used, versions);
       if (older === undefined && !mayBeOlder) return [];
@@ -30,6 +38,10 @@ export function listRevertedSecrets({ after: view, changed }: Transition): reado
       return [{ Kind: "secret", Name: toLossName("secret", used.spec.Name), Service: name, Message }];
     });
   });
+}
+
+function isBlank({ spec: { Data } }: Secret): boolean {
+  return Data !== undefined && Data !== "" && /^\s*$/.test(atob(Data));
 }
 
 function isRotated({ spec }: Secret): boolean {

@@ -1,7 +1,7 @@
 import { omit } from "../../../base/collections.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import { recordedLabels } from "../../../model/labels/stack.ts";
-import { parseVariables } from "../../../model/labels/variables.ts";
+import { envFilePrefix, parseVariables } from "../../../model/labels/variables.ts";
 import { imageLabel } from "../../../model/service/compose-origin.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -22,7 +22,9 @@ export function listLostVariables({ name, before, after }: ServiceTransition): r
     return missing.map((variable) =>
       toLoss(
         variable,
-        `service ${name} uses the variable ${variable}, which is newly unset or empty: set the variable, or check that the .env file exists`,
+        variable.startsWith(envFilePrefix)
+          ? `service ${name} reads the env_file ${variable.slice(envFilePrefix.length)}, which is newly missing or empty: restore the file, or remove it from env_file`
+          : `service ${name} uses the variable ${variable}, which is newly unset or empty: set the variable, or check that the .env file exists`,
       ),
     );
   return listEmptiedValues(before.spec, after.spec).map(([key, subject]) =>

@@ -122,7 +122,7 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
   requireAuthServices(outcome, specs);
   // A rollback is never refused, so it only warns about a conflict.
   if (rollbackTo === undefined) yield* rejectRouteConflicts(transition, unlisted);
-  const { losses, unaccepted } = yield* gateDeploy(transition, proposal);
+  const { losses, unaccepted } = yield* gateDeploy(transition, unlisted, proposal);
   const final = yield* listWarnings(
     transition,
     { unlisted, losses, isRollback: rollbackTo !== undefined },

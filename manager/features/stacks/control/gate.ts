@@ -3,6 +3,7 @@ import type { CommandEnvelope } from "../../../../model/cluster/command.ts";
 import type { Loss } from "../../../../model/cluster/loss.ts";
 import { listUnaccepted, passGate } from "../../../control/gate/gate.ts";
 import { listLosses } from "../../../control/gate/losses.ts";
+import { listReplacedData } from "../../../control/gate/replaced-services.ts";
 import type { Transition } from "../warnings/transition.ts";
 
 interface GateResult {
@@ -14,11 +15,12 @@ interface GateResult {
 /** Checks a whole deploy, so that it is refused before its first step. Any service of the file may have the label. */
 export function* gateDeploy(
   transition: Transition,
+  unlisted: readonly string[],
   command: Pick<CommandEnvelope, "by" | "accept"> & { readonly isDryRun?: boolean; readonly rollbackTo?: number },
 ): Pausable<GateResult> {
   const isPreview = transition.before.stack(transition.stack)?.preview !== undefined;
   // A preview's data is disposable, but its URLs are public.
-  const losses = (yield* listLosses(transition)).filter(
+  const losses = [...(yield* listLosses(transition)), ...listReplacedData(transition, unlisted)].filter(
     ({ Kind }) => !isPreview || Kind === "access" || Kind === "variable",
   );
   // A rollback is never refused, and environment variables are part of the code that it returns.
