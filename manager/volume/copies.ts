@@ -9,6 +9,7 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
+import { hasOlderVersion } from "../../model/node/version.ts";
 import { getRequestedService, getServingService, listActiveSpecs } from "../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
@@ -246,7 +247,12 @@ export function getVolumeStoreBinding(
   const service = hasDataMounts(task) ? view.service(task.serviceId) : undefined;
   const report = service !== undefined && followsVolumes(service) ? view.volumeReport(nodeId) : undefined;
   if (report === undefined) return {};
-  const expectedVolumes = getVolumeNames(task, getTemplateNode(nodeId, view.node(nodeId))).map((name) => {
+  const node = view.node(nodeId);
+  // The previous version would take a host path for the name of a volume, and reject the task.
+  const names = getVolumeNames(task, getTemplateNode(nodeId, node)).filter(
+    (name) => !isHostPath(name) || !hasOlderVersion(node?.description),
+  );
+  const expectedVolumes = names.map((name) => {
     const copy = view.volume(volumeId(nodeId, name));
     const hasData = copy?.content === "data" && attractsTasks(copy);
     const decidedAt = copy?.decidedAt ?? 0;

@@ -7,7 +7,10 @@ import { type NodeDescription, versionLabel } from "./node.ts";
  * part. Messages grow only by additions, so such work is any message with a field that the previous version lacks.
  */
 
-/** The fields of the previous version's queries, operations, tasks and backup jobs. */
+/**
+ * The fields of the previous version's queries, operations, tasks and backup jobs. A task's `data` passes, unless it has
+ * volumes to hand over: nearly every task has that field, and the node treats the data as it always has.
+ */
 const previousFields: ReadonlySet<string> = new Set(
   `
   accessKeyId address after aliases args at attachments attempts awaitsStandbyNode baseId bindMounts blockedBy body

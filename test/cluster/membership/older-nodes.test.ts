@@ -9,6 +9,7 @@ import { runOperation } from "../../../manager/io/controller/node-operations.ts"
 import { NodeQueryClient } from "../../../manager/io/dispatcher/node-queries.ts";
 import { createDraft } from "../../../manager/store/draft.ts";
 import type { State } from "../../../manager/store/state.ts";
+import { getVolumeStoreBinding } from "../../../manager/volume/copies.ts";
 import { type Node, versionLabel } from "../../../model/node/node.ts";
 import { findUnsupportedWork } from "../../../model/node/version.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
@@ -98,4 +99,17 @@ test("sends an older node no query and no operation with a new field", async () 
 test("holds nothing back for empty fields or the keys of labels", () => {
   const message = { names: ["data"], newPaths: [], isNew: false, labels: { custom: "1" } };
   expect(findUnsupportedWork(node.description, message)).toBeUndefined();
+});
+
+test.each([
+  ["0.4.0", 0],
+  ["0.5.0", 1],
+])("lists a host path among a task's volumes only for an upgraded node (%s)", (version, count) => {
+  const { id } = assertPresent(state.serviceByName("host-path"), "the service");
+  const task = assertPresent(state.tasksOfService(id)[0], "a task");
+  const row = assertPresent(state.node(assertPresent(task.nodeId, "its node")), "that node");
+  const draft = createDraft(state);
+  const description = { ...assertPresent(row.description, "a description"), engineLabels: { [versionLabel]: version } };
+  draft.put("node", { ...row, description });
+  expect(getVolumeStoreBinding(draft, task, row.id).expectedVolumes).toHaveLength(count);
 });
