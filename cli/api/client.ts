@@ -4,6 +4,7 @@ import { findVersionProblem, isOlderMinor } from "../../base/supported-versions.
 import {
   type Api,
   ApiError,
+  MissingRouteError,
   type PostOptions,
   type Query,
   readChunks,
@@ -85,11 +86,12 @@ export function createApi(
     if ((response.statusCode ?? 0) < 400) return response;
     const error = await toResponseError(response);
     const { skeinVersion } = daemon;
-    if (error instanceof ApiError && error.reason === "page not found" && skeinVersion && isOlderMinor(skeinVersion))
-      throw new CliError(
-        `the daemon at ${endpoint.text} runs Skein ${skeinVersion}, which lacks this command: upgrade the cluster with \`skein machine upgrade\``,
-      );
-    throw error;
+    if (!(error instanceof ApiError) || error.reason !== "page not found" || skeinVersion === undefined) throw error;
+    // An upgraded follower forwards the request to a leader that may be older.
+    const cause = isOlderMinor(skeinVersion)
+      ? `the daemon at ${endpoint.text} runs Skein ${skeinVersion}, which lacks this command:`
+      : `${error.message}. If the leader runs an older version of Skein,`;
+    throw new MissingRouteError(`${cause} upgrade the cluster with \`skein machine upgrade\``);
   };
   const send = async (method: string, path: string, options: SendOptions): Promise<IncomingMessage> => {
     if (transport === undefined) return sendOnce(method, path, options);

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
+import { formatResultTable } from "../../client/stack/result-table.ts";
 import { createApi } from "./client.ts";
 
 const features = { "skein-features": "idempotency-key" };
@@ -12,7 +13,9 @@ async function connect(headers: Readonly<Record<string, string>>, pinnedVersion?
   const [path, requests] = [`${directory}/sock`, [] as string[]];
   const server = createServer(({ method, url }, response) => {
     requests.push(`${method} ${url}`);
-    response.writeHead(url === "/new" ? 404 : 200, headers).end(JSON.stringify({ message: "page not found" }));
+    response
+      .writeHead(url === "/new" || url?.includes("/status") ? 404 : 200, headers)
+      .end(JSON.stringify({ message: "page not found" }));
   }).listen(path);
   onTestFinished(() => {
     server.close();
@@ -46,4 +49,15 @@ test.each([{}, { ...features, "skein-version": "0.4.0" }, { ...features, "skein-
 test("names the upgrade if an older daemon lacks the route", async () => {
   const { api } = await connect({ ...features, "skein-version": "0.4.0" });
   await expect(api.post("/new")).rejects.toThrow("runs Skein 0.4.0, which lacks this command");
+});
+
+test("names the upgrade if the leader behind an upgraded daemon lacks the route", async () => {
+  const { api } = await connect({ ...features, "skein-version": "0.5.0" });
+  await expect(api.post("/new")).rejects.toThrow(/If the leader runs an older version.*skein machine upgrade/);
+});
+
+test.each(["0.4.0", "0.5.0"])("ends a deploy without a table if the leader has none (daemon %s)", async (version) => {
+  const { api } = await connect({ ...features, "skein-version": version });
+  const subject = { stack: "shop", deployed: ["shop_web"], describeOther: () => "" };
+  expect(await formatResultTable(api, subject)).toEqual({ text: "", down: [] });
 });

@@ -45,6 +45,14 @@ export class ApiError extends CliError {
   }
 }
 
+/** The daemon or the leader does not know the request's path, as happens during an upgrade. */
+export class MissingRouteError extends ApiError {
+  constructor(message: string) {
+    super(404, "page not found");
+    this.message = message;
+  }
+}
+
 /** The managers are temporarily unavailable, for example during a leader election. */
 export class UnavailableError extends CliError {
   /** True if the request was certainly not applied. False if it was sent and may have been applied. */

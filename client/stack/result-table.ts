@@ -1,7 +1,7 @@
 import { describeDownNodes } from "../../base/down-nodes.ts";
 import type { RouteSummary } from "../../model/api/route-responses.ts";
 import type { StackRevisionDetails, StackServiceStatus, StackStatusRow } from "../../model/stack/api.ts";
-import type { Api } from "../api/api.ts";
+import { type Api, MissingRouteError } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { escapeLine } from "../text/escape.ts";
 import { compareNatural } from "../text/strings.ts";
@@ -27,10 +27,16 @@ export interface ResultTable {
 /** Returns the table that ends a deploy or rollback. It shows what the managers report, and not what was requested. */
 export async function formatResultTable(api: Api, subject: ResultSubject): Promise<ResultTable> {
   const { stack, revision, deployed } = subject;
-  const [{ Services }, routes] = await Promise.all([
-    getStackStatus(api, stack, revision?.Number),
+  const [found, routes] = await Promise.all([
+    getStackStatus(api, stack, revision?.Number).catch((error: unknown) => {
+      if (error instanceof MissingRouteError) return undefined;
+      throw error;
+    }),
     api.get<readonly RouteSummary[]>("/skein/v1/routes", { filters: encodeFilters([], { stack: [stack] }) }),
   ]);
+  // During an upgrade, a manager of the previous version has no table. The revision's state is then the result.
+  if (found === undefined) return { text: "", down: [] };
+  const { Services } = found;
   const others = Services.map(({ Name }) => Name).filter((name) => !deployed.includes(name));
   const rows = [...deployed, ...others.sort(compareNatural)].map((name) => {
     const [row, status] = [
