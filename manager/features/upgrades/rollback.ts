@@ -1,16 +1,19 @@
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { volumeId } from "../../../model/cluster/volume.ts";
+import { type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { isCacheOnlyImage } from "../../../model/image/image.ts";
 import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
-import { getRequestedService } from "../../../model/release/hold.ts";
+import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
+import { formatVolumeIgnoreLabel, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import type { Task } from "../../../model/task/task.ts";
 import { mayHoldLocalData, servesTasks } from "../../../model/volume/copy-state.ts";
 import { isScratchPath, listSpecMounts } from "../../../model/volume/data-mount.ts";
+import { holdsReplica } from "../../volume/replicas.ts";
 
 /* Compares the state that a manager kept before an upgrade with the current state. */
 
@@ -63,18 +66,19 @@ export function listRollbackLosses(kept: View, current: View): readonly string[]
 
 /** The kept state lacks the newer tasks, so the nodes remove their containers. */
 function describeReplacedTasks({ id, spec }: Service, kept: View, current: View): readonly string[] {
-  const newer = [...current.tasksOfService(id)].filter((task) => kept.task(task.id) === undefined);
-  const hasVolumes = newer.some(({ anonymousVolumes = [] }) => anonymousVolumes.length > 0);
-  if (!hasVolumes && !newer.some(({ status }) => status.state === "running")) return [];
-  return [
-    `service ${spec.Name}: newer tasks are replaced${hasVolumes ? ", and the data in their anonymous volumes is lost" : ""}`,
-  ];
+  const hasNewer = [...current.tasksOfService(id)].some((task) => isRunning(task) && kept.task(task.id) === undefined);
+  return hasNewer ? [`service ${spec.Name}: newer tasks are replaced`] : [];
+}
+
+function isRunning(task: Task | undefined): boolean {
+  return task?.status.state === "running" && task.desiredState === "running";
 }
 
 export function listRollbackObstacles(kept: View, current: View): readonly string[] {
   return [
     ...listClusterObstacles(kept, current),
     ...new Set(listServices(kept).flatMap((service) => listDataObstacles(service, kept, current))),
+    ...listServices(kept).flatMap((service) => listAnonymousVolumeObstacles(service, kept, current)),
   ];
 }
 
@@ -124,13 +128,14 @@ function listDataObstacles(service: Service, kept: View, current: View): readonl
   if (Labels[volumeAffinityLabel] === "off") return remounted;
 
   const getName = (id: NodeId): string => getHostname(kept.node(id) ?? current.node(id) ?? {});
+  const fix = later === undefined ? "Deploy the service again, and move it back" : "Move it back first";
   const describeMove = (from: NodeId, to: string): string =>
-    `${outdated} on ${getName(from)}: the data is on ${to}. Move it back first, with \`skein service move ${name} --to ${getName(from)}\``;
+    `${outdated} on ${getName(from)}: the data is on ${to}. ${fix}, with \`skein service move ${name} --to ${getName(from)}\``;
   const replacedCopies = mounts.flatMap(({ name: source }) =>
-    [...kept.volumesNamed(source)].filter(mayHoldLocalData).flatMap(({ id, nodeId }) => {
+    [...kept.volumesNamed(source)].filter(isInService).flatMap(({ id, nodeId }) => {
       const copy = current.volume(id);
       if (copy !== undefined && servesTasks(copy)) return [];
-      const successor = [...current.volumesNamed(source)].find((other) => other.id !== id && mayHoldLocalData(other));
+      const successor = [...current.volumesNamed(source)].find((other) => other.id !== id && isInService(other));
       // A copy that was only deleted cannot be mistaken for the current data.
       return copy === undefined && successor === undefined
         ? []
@@ -144,6 +149,30 @@ function listDataObstacles(service: Service, kept: View, current: View): readonl
     return to !== from && isLocal ? describeMove(from, getName(to)) : [];
   });
   return [...remounted, ...replacedCopies, ...movedReplicas];
+}
+
+function isInService(copy: Volume): boolean {
+  return mayHoldLocalData(copy) && servesTasks(copy);
+}
+
+/** The previous version gives every container new anonymous volumes, so only a task that still runs keeps its files. */
+function listAnonymousVolumeObstacles({ id, spec: earlier }: Service, kept: View, current: View): readonly string[] {
+  const row = current.service(id) ?? current.serviceByName(earlier.Name);
+  if (row === undefined || row.removedAt !== undefined) return [];
+  const service = getRequestedService(row);
+  const { Name: name, TaskTemplate } = service.spec;
+  return [...current.replicasOf(row.id)].flatMap(({ slot, nodeId, mounts, released }) => {
+    const tasks = [...kept.tasksOfService(id)].filter((task) => task.slot === slot && isReplica(task));
+    if (tasks.some((task) => isRunning(current.task(task.id))) || !tasks.some(isRunning)) return [];
+    const lost = [...mounts, ...released]
+      .filter((mount) => mount.kind === "anonymous" && holdsReplica(current, service, mount, nodeId))
+      .map((mount) => ({ ...mount, path: mount.target }));
+    const [label, host] = [formatVolumeIgnoreLabel(lost, service.spec), getHostname(current.node(nodeId) ?? {})];
+    return omitIgnoredData(lost, service.spec).map((mount) => {
+      const source = (listSpecMounts(TaskTemplate).find(({ target }) => target === mount.target) ?? mount).name;
+      return `replica ${name}.${slot} would start with an empty anonymous volume at ${mount.target}: its data is in ${source} on ${host}. Save the files, and accept the empty volume with \`skein service update --label-add ${label} ${name}\``;
+    });
+  });
 }
 
 function getReplicaNodes(view: View, service: Service | undefined): ReadonlyMap<number, NodeId> {

@@ -7,7 +7,10 @@ import { asId } from "../../../base/id.ts";
 import { listRollbackLosses, listRollbackObstacles } from "../../../manager/features/upgrades/rollback.ts";
 import { createDraft, type Draft } from "../../../manager/store/draft.ts";
 import { migrateState } from "../../../manager/store/migration/state.ts";
+import { createReplica } from "../../../model/cluster/replica.ts";
+import { type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
+import { servesTasks } from "../../../model/volume/copy-state.ts";
 import { keepStateOfPreviousVersion, readKeptState, removeExpiredKeptState } from "../../../node/state/kept-state.ts";
 import { extractFixture, loadFixture, readJson } from "../../releases/fixture.ts";
 
@@ -54,7 +57,6 @@ describe("the plan of a rollback", () => {
     draft.put("task", {
       ...task,
       id: asId("newer"),
-      ...(name === "anonymous" && { anonymousVolumes: [{ kind: "anonymous", name: "0".repeat(64), target: "/data" }] }),
       nodeId: other.id,
       meta: { ...task.meta, createdAt: task.meta.createdAt + 1e6 },
     });
@@ -70,14 +72,14 @@ describe("the plan of a rollback", () => {
     expect([listRollbackLosses(kept, kept), listRollbackObstacles(kept, kept)]).toEqual([[], []]);
   });
 
-  test("names removed objects and replaced anonymous volumes", () => {
+  test("names removed objects and replaced tasks", () => {
     const draft = createDraft(kept);
     const grant = assertPresent([...kept.grants()][0], "a grant");
     draft.drop("grant", grant.id);
     reschedule(draft, "anonymous");
     expect(listRollbackLosses(kept, draft)).toEqual([
       `access for ${grant.name} was removed, and returns`,
-      expect.stringMatching(/^service anonymous: newer tasks are replaced, and .*anonymous volumes/),
+      "service anonymous: newer tasks are replaced",
     ]);
   });
 
@@ -91,19 +93,52 @@ describe("the plan of a rollback", () => {
     expect(listObstaclesAfter((draft) => reschedule(draft, "anonymous"))).toEqual([]);
   });
 
-  test("has an obstacle if the volume is on another node, and its service was removed", () => {
-    const { id, spec } = findService("saved");
-    const copy = assertPresent(
-      [...kept.volumesNamed(spec.TaskTemplate.ContainerSpec.Mounts?.[0]?.Source ?? "")][0],
-      "the volume",
+  function findCopy(name: string): Volume {
+    const source = findService(name).spec.TaskTemplate.ContainerSpec.Mounts?.[0]?.Source ?? "";
+    return assertPresent([...kept.volumesNamed(source)].find(servesTasks), "the volume");
+  }
+
+  test.each([
+    ["was stopped", "shutdown", "data", {}, 1],
+    ["still runs", "running", "data", {}, 0],
+    ["was stopped, and has no files", "shutdown", "empty", {}, 0],
+    ["was stopped, and the path is ignored", "shutdown", "data", { "skein.volume-ignore": "/data" }, 0],
+  ] as const)("guards an anonymous volume only if needed: its task %s", (_, state, content, Labels, count) => {
+    const service = findService("anonymous");
+    const task = assertPresent(
+      kept.tasksOfService(service.id).find(({ status }) => status.state === "running"),
+      "a task",
     );
+    const [nodeId, name] = [assertPresent(task.nodeId, "its node"), "0".repeat(64)];
+    const obstacles = listObstaclesAfter((draft) => {
+      draft.put("service", { ...service, spec: { ...service.spec, Labels } });
+      draft.put("task", { ...task, desiredState: state, status: { ...task.status, state } });
+      draft.put("volume", { ...findCopy("saved"), id: volumeId(nodeId, name), name, nodeId, content });
+      draft.put("replica", {
+        ...createReplica({ serviceId: service.id, slot: task.slot, nodeId }, 0),
+        mounts: [{ kind: "anonymous", name, target: "/data" }],
+      });
+    });
+    const message = /^replica anonymous.1 would start with an empty .*0{64}.* skein.volume-ignore=\/data anonymous/;
+    expect(obstacles).toEqual(Array(count).fill(expect.stringMatching(message)));
+  });
+
+  test("has no obstacle for a copy that was outdated before the upgrade", () => {
+    const [draft, copy] = [createDraft(kept), findCopy("saved")];
+    const state = { kind: "outdated", since: 0 } as const;
+    draft.put("volume", { ...copy, id: `other/${copy.name}`, nodeId: asId("other"), content: "data", state });
+    expect(listRollbackObstacles(draft, draft)).toEqual([]);
+  });
+
+  test.each(["saved", "host-path"])("has an obstacle if %s was removed after its data had moved", (name) => {
+    const [{ id }, copy] = [findService(name), findCopy(name)];
     const obstacles = listObstaclesAfter((draft) => {
       draft.drop("service", id);
       draft.drop("volume", copy.id);
       draft.put("volume", { ...copy, id: `other/${copy.name}`, nodeId: asId("other"), hostname: "other" });
     });
     expect(obstacles).toEqual([
-      expect.stringMatching(/^service saved would start on outdated data on \w+: the data is on other/),
+      expect.stringMatching(/would start on outdated data on \w+: the data is on other. Deploy the service again/),
     ]);
   });
 
