@@ -1,17 +1,12 @@
 import { isAnonymousVolumeName } from "../model/cluster/volume.ts";
 import { stackLabel } from "../model/labels/affinity.ts";
 import { isDataMount } from "../model/service/mount-kind.ts";
+import { isScratchPath } from "../model/service/mount-paths.ts";
 import { volumeIgnoreLabel } from "../model/service/outside-data.ts";
 import type { Mount, TaskSpec } from "../model/service/spec.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import { getAnonymousVolumeName } from "../model/volume/anonymous-name.ts";
-import {
-  isKeptTarget,
-  isScratchPath,
-  listSpecMounts,
-  maxAnonymousVolumes,
-  normalizePath,
-} from "../model/volume/data-mount.ts";
+import { isKeptTarget, listSpecMounts, maxAnonymousVolumes, normalizePath } from "../model/volume/data-mount.ts";
 import type { TaskContext } from "./step.ts";
 
 /* Turns a replica's anonymous volumes into named volumes, and finds the data that the node must report. */

@@ -2,9 +2,10 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { hasOlderVersion } from "../../model/node/version.ts";
+import { isScratchPath } from "../../model/service/mount-paths.ts";
 import type { OutsideData } from "../../model/service/outside-data.ts";
 import type { ConfiguredService } from "../../model/service/service.ts";
-import { type DataMount, isHostPath, isScratchPath, normalizePath } from "../../model/volume/data-mount.ts";
+import { type DataMount, isHostPath, normalizePath } from "../../model/volume/data-mount.ts";
 import { listDataMounts } from "./replicas.ts";
 
 /* Decides which of a replica's mounts a backup, a standby copy or a move contains. */

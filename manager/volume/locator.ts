@@ -7,6 +7,7 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService, isReplica, listActiveSpecs } from "../../model/release/hold.ts";
 import { isMember } from "../../model/service/members.ts";
+import { isScratchPath } from "../../model/service/mount-paths.ts";
 import { type ConfiguredService, getMode, isJob, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
@@ -18,7 +19,7 @@ import {
   isOutdatedCopy,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
-import { type DataMount, isScratchPath, listSpecMounts, listTaskMounts } from "../../model/volume/data-mount.ts";
+import { type DataMount, listSpecMounts, listTaskMounts } from "../../model/volume/data-mount.ts";
 import { isDatabaseDirectory } from "../../model/volume/database.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {

@@ -108,6 +108,17 @@ describe("host paths", () => {
     },
   );
 
+  test.each(["/srv/app.conf:/etc/app.conf", "/srv/conf:/etc/nginx/conf.d", "/srv/logs:/var/log/nginx"])(
+    "let a web server with the writable mount %s update start-first and fail over",
+    (mount) => {
+      const { run, newest } = start(`volume=${mount} order=start-first`);
+      run(`holds w1 ${mount.split(":")[0]}; update db image=db:2`);
+      expect(newest().desiredState).toBe("running");
+      run("work; kill w1; wait 600000");
+      expect(newest().nodeId).toBe("w2");
+    },
+  );
+
   test("hold a replica whose node is too old to report them", () => {
     const { run, newest } = start("volume=/srv/db:/data");
     run("holds w1 other; kill w1; wait 600000");

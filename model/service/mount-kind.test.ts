@@ -24,3 +24,22 @@ it.each<[MountFields, MountKind]>([
 ])("classifies %j as %s", (mount, kind) => {
   expect(classifyMount(mount)).toBe(kind);
 });
+
+it.each([
+  ["/srv/nginx.conf:/etc/nginx/nginx.conf", "host-provided"],
+  ["/srv/conf:/etc/nginx/conf.d/", "host-provided"],
+  ["/srv/init:/docker-entrypoint-initdb.d", "host-provided"],
+  ["/srv/app/logs:/var/log/nginx", "host-provided"],
+  ["/srv/cache:/app/.cache", "host-provided"],
+  ["/run/php:/run/php", "host-provided"],
+  ["/:/host", "host-provided"],
+  ["/srv/acme.json:/etc/traefik/acme.json", "external-data"],
+  ["/srv/certs:/etc/letsencrypt", "external-data"],
+  ["/srv/home-assistant:/config", "external-data"],
+  ["/tmp/db:/data", "external-data"],
+  ["/srv/uploads:/tmp/uploads", "external-data"],
+  ["/srv/logs:/kafka/logs", "external-data"],
+])("classifies the writable bind mount %s as %s", (mount, kind) => {
+  const [Source, Target] = mount.split(":");
+  expect(classifyMount({ Type: "bind", Source, Target })).toBe(kind);
+});

@@ -1,10 +1,12 @@
 import type { Labels } from "../cluster/meta.ts";
+import { isHostProvided } from "./mount-paths.ts";
 
 /**
  * What a mount means for a second task of the same replica:
  * - `scratch`: memory, which is empty in every container.
  * - `anonymous`: a volume without a name. It belongs to its replica, or else to its container (see `isKeptTarget`).
- * - `host-provided`: a socket, a kernel interface or the time zone. Every host has its own, and two tasks can share it.
+ * - `host-provided`: a socket, a kernel interface, configuration, logs or a cache. Every host has its own, and two tasks
+ *   can share it.
  * - `read-only`: files that the task cannot change.
  * - `node-data`: a named volume on the node's disk.
  * - `external-data`: a remote volume, or a bind mount, which may be a shared file system. A task on another node may
@@ -16,14 +18,16 @@ export type MountKind = "scratch" | "anonymous" | "host-provided" | "read-only" 
 export interface MountFields {
   readonly Type?: string;
   readonly Source?: string;
+  readonly Target?: string;
   readonly ReadOnly?: boolean;
   readonly VolumeOptions?: { readonly DriverConfig?: { readonly Name?: string; readonly Options?: Labels } };
 }
 
-export function classifyMount({ Type = "volume", Source = "", ReadOnly, VolumeOptions }: MountFields): MountKind {
+export function classifyMount(mount: MountFields): MountKind {
+  const { Type = "volume", Source = "", Target = "", ReadOnly, VolumeOptions } = mount;
   const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
   if (Type === "tmpfs" || Options["type"] === "tmpfs") return "scratch";
-  if (Type === "bind" && hostProvidedPaths.test(Source)) return "host-provided";
+  if (Type === "bind" && isHostProvided(Source, Target)) return "host-provided";
   if (ReadOnly === true || Type === "image") return "read-only";
   if (Source === "") return "anonymous";
   return Type === "volume" && isLocalVolume(Name, Options) ? "node-data" : "external-data";
@@ -54,5 +58,3 @@ export function isLocalVolume(driver: string, options: Labels): boolean {
 }
 
 const nonLocalFsTypes = /^(nfs|cifs|smb|ceph|glusterfs|9p|tmpfs)/i;
-const hostProvidedPaths =
-  /\.sock$|^\/(proc|sys|dev|usr\/share\/zoneinfo)(\/|$)|^\/(var\/)?run(\/(docker|containerd|dbus|udev|systemd)(\/.*)?|\/)?$|^\/etc\/(localtime|timezone|machine-id)$/;

@@ -1,5 +1,6 @@
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { classifyMount } from "../service/mount-kind.ts";
+import { isScratchPath } from "../service/mount-paths.ts";
 import { omitIgnoredData } from "../service/outside-data.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "../service/spec.ts";
 
@@ -72,11 +73,6 @@ export function isKeptTarget(target: string, { ContainerSpec }: TaskSpec, Labels
   const mount = ContainerSpec.Mounts?.find(({ Target = "" }) => normalizePath(Target) === target);
   if (mount !== undefined && classifyMount(mount) !== "anonymous") return false;
   return !isScratchPath(target) && omitIgnoredData([{ path: target }], { Labels }).length > 0;
-}
-
-/** Whether the name of a directory in the path shows that an application can do without the files. */
-export function isScratchPath(path: string): boolean {
-  return /\/(([^/]*[._-])?(caches?|tmp|temp)|logs?|run|node_modules)(\/|$)/i.test(path);
 }
 
 export function normalizePath(path: string): string {

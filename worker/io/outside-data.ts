@@ -80,7 +80,7 @@ interface Candidate extends OutsideData {
 function toCandidates({ type, volume = "", source, target, isWritable }: ContainerMount): Candidate[] {
   if (!isWritable) return [];
   if (type === "volume" && isAnonymousVolumeName(volume)) return [{ kind: "anonymous-volume", path: target, source }];
-  const isUserBind = target !== systemTarget && isDataBindMount({ Type: type, Source: source });
+  const isUserBind = target !== systemTarget && isDataBindMount({ Type: type, Source: source, Target: target });
   return isUserBind ? [{ kind: "bind-mount", path: target, source }] : [];
 }
 

@@ -7,12 +7,13 @@ import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { getRequestedService, isReplica } from "../../../model/release/hold.ts";
+import { isScratchPath } from "../../../model/service/mount-paths.ts";
 import { formatVolumeIgnoreLabel, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { mayHoldLocalData, servesTasks } from "../../../model/volume/copy-state.ts";
-import { isScratchPath, listSpecMounts } from "../../../model/volume/data-mount.ts";
+import { listSpecMounts } from "../../../model/volume/data-mount.ts";
 import { holdsReplica } from "../../volume/replicas.ts";
 
 /* Compares the state that a manager kept before an upgrade with the current state. */

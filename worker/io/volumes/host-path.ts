@@ -37,7 +37,7 @@ export async function requireUnusedPath(engine: Engine, name: string): Promise<v
 
 export function createExistingPathError(name: string): Error {
   return precondition(
-    `host path ${name} already has other files on the target node: move them away, or choose another node`,
+    `host path ${name} already has other files on the target node: move them away, or choose another node; if they are not data, list the mount's target in the label skein.volume-ignore`,
   );
 }
 
