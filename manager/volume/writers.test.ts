@@ -35,6 +35,13 @@ test.each([
   ["a database with another image", postgres, `${postgres} image=postgis/postgis`, true, false],
   ["Redis", `${app} image=redis:7`, `${app} image=redis:7`, true, true],
   ["an application", app, app, true, false],
+  [
+    "an application on a host path",
+    "image=app:1 volume=/srv/app:/data",
+    "image=app:1 volume=/srv/app:/data",
+    true,
+    false,
+  ],
   ["a service with a built image", `${app} image=db`, `${app} image=new`, true, false],
   ["another application", app, `${app} image=nginx`, false, false],
   ["a database without replicas", `${postgres} replicas=0`, postgres, false, false],

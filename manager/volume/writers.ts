@@ -6,13 +6,14 @@ import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { getNodeVolumeSources, keepsVolumes, volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
+import { isDataBindMount } from "../../model/service/mount-kind.ts";
 import { isJob, type Service } from "../../model/service/service.ts";
 import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { getImageName, getPostgresDirectory, isDatabaseDirectory } from "../../model/volume/database.ts";
 import { formatVolumeName } from "../../model/volume/display-name.ts";
-import { isDatabaseHostPath, sampleVolumeUsers, type VolumeRole } from "../../model/volume/roles.ts";
+import { sampleVolumeUsers, type VolumeRole } from "../../model/volume/roles.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { getMountPath, WriterIndex } from "./writer-index.ts";
 
@@ -156,7 +157,7 @@ function getCommand({ TaskTemplate: { ContainerSpec } }: ServiceSpec): readonly 
   return [...(ContainerSpec.Command ?? []), ...(ContainerSpec.Args ?? [])];
 }
 
-/** Returns the volumes and database paths that the service's tasks keep open for writing. Jobs and disposable data are left out. */
+/** Returns the volumes and host paths that the service's tasks keep open for writing. Jobs and disposable data are left out. */
 function listWrittenMounts(spec: ServiceSpec): readonly Mount[] {
   const mounts = writtenMounts.get(spec) ?? findWrittenMounts(spec);
   writtenMounts.set(spec, mounts);
@@ -169,7 +170,7 @@ function findWrittenMounts(spec: ServiceSpec): readonly Mount[] {
   if (spec.Labels[volumeAffinityLabel] === "off" || isJob(spec) || spec.Mode.Replicated?.Replicas === 0) return [];
   const sources = new Set(getNodeVolumeSources(spec.TaskTemplate));
   return (spec.TaskTemplate.ContainerSpec.Mounts ?? [])
-    .filter((mount) => sources.has(mount.Source ?? "") || isDatabaseHostPath(spec, mount))
+    .filter((mount) => sources.has(mount.Source ?? "") || isDataBindMount(mount))
     .filter(({ Source = "", ReadOnly }) => ReadOnly !== true && !/\.Task\.(ID|Name)/.test(Source));
 }
 

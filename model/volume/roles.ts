@@ -14,7 +14,7 @@ export function volumeRoleKey(role: VolumeRole, source: string): string {
 }
 
 /** Services share other host paths all the time, such as a directory for logs. */
-export function isDatabaseHostPath(spec: ServiceSpec, mount: Mount): boolean {
+function isDatabaseHostPath(spec: ServiceSpec, mount: Mount): boolean {
   return isDataBindMount(mount) && isDatabaseDirectory(spec, mount);
 }
 

@@ -1,4 +1,7 @@
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { taskWith } from "../../test/sample.ts";
@@ -107,4 +110,17 @@ test("starts only one of two servers on a database's files, and a command next t
   const getReports = () => servers.map(({ id }) => harness.leader.lastOf(id));
   await until("one server to run", () => getReports().some((report) => report?.state === "running"));
   await until("the other server to wait", () => getReports().some((report) => report?.error?.includes("two servers")));
+});
+
+test("recognizes a database by its files, and lets only another program share them", async () => {
+  const Source = await mkdtemp(join(tmpdir(), "database-"));
+  onTestFinished(() => rm(Source, { recursive: true }));
+  const Mounts = [{ Type: "bind", Source, Target: "/custom" }];
+  const [first, second, third] = ["t1", "t2", "t3"].map((id) => replica(id, Mounts));
+  harness.leader.assign(first, second);
+  for (const id of ["t1", "t2"]) await harness.untilState(id, "running");
+  await writeFile(join(Source, "PG_VERSION"), "16");
+  harness.leader.change([third, { ...taskWith("t4", { Mounts, Args: ["backup"] }), data }]);
+  await harness.untilState("t4", "running");
+  await until("the reason", () => harness.leader.lastOf("t3")?.error?.includes("two servers") === true);
 });

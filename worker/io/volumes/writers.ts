@@ -4,9 +4,10 @@ import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { volumeSharingLabel } from "../../../model/labels/volume-sharing.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import { normalizePath } from "../../../model/volume/data-mount.ts";
-import { getPostgresDirectory, isDatabaseDirectory } from "../../../model/volume/database.ts";
+import { getImageName, getPostgresDirectory, isDatabaseDirectory } from "../../../model/volume/database.ts";
 import type { ContainerMount, ContainerStatus } from "../../container.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { hasDatabaseFiles } from "../../engine/volumes/database-files.ts";
 import { inspectHostPath } from "../../engine/volumes/host-path.ts";
 import { label } from "../../naming.ts";
 import { listExclusiveTargets } from "../../replica-data.ts";
@@ -38,16 +39,24 @@ export class WriterGuard {
     if (targets.length === 0) return await start();
     const container = await this.#engine.inspect(containerId);
     const mounts = (container?.mounts ?? []).filter(({ target }) => targets.includes(normalizePath(target)));
+    const databases: ContainerMount[] = [];
+    for (const mount of task.isCommand === true ? [] : mounts)
+      if (describeDatabase(task, mount) !== undefined || (await hasDatabaseFiles(mount.source))) databases.push(mount);
     const checkAndStart = async (): Promise<void> => {
-      for (const mount of mounts) await this.#requireSoleWriter(task, containerId, mount);
+      for (const mount of mounts) await this.#requireSoleWriter(task, containerId, mount, databases.includes(mount));
       await start();
     };
     // Two database servers that start at the same moment must not both pass the check.
-    const database = mounts.find((mount) => describeDatabase(task, mount) !== undefined);
+    const [database] = databases;
     await (database === undefined ? checkAndStart() : this.#starts.run(getName(database), signal, checkAndStart));
   }
 
-  async #requireSoleWriter(task: TaskItem, containerId: string, mount: ContainerMount): Promise<void> {
+  async #requireSoleWriter(
+    task: TaskItem,
+    containerId: string,
+    mount: ContainerMount,
+    isDatabase: boolean,
+  ): Promise<void> {
     for (const other of await this.#engine.listRunning()) {
       const match = other.id === containerId ? undefined : await findSameData(mount, other.mounts);
       if (match === undefined) continue;
@@ -57,13 +66,23 @@ export class WriterGuard {
           `waiting for container ${other.name}, which Skein does not manage, to stop writing to ${data}: stop that container, or set the label ${volumeSharingLabel}=on if both may write`,
         );
       const item = this.#getAssignments().get(`task/${other.labels[label.taskId]}`);
-      const database = describeDatabase(task, mount);
-      if (database !== undefined && item?.kind === "task" && database === describeDatabase(item, match))
+      if (isDatabase && item?.kind === "task" && describeServer(task, mount) === describeServer(item, match))
         throw new OtherWriterError(
           `waiting for another task to release the database files in ${data}, because two servers would destroy them: stop the other server, or use other files`,
         );
     }
   }
+}
+
+/**
+ * Returns a value that is equal for two servers on a mount with a database's files. If the spec does not show the
+ * database, only the same program counts as a second server, so that a backup tool can mount the files.
+ */
+function describeServer(task: TaskItem, mount: ContainerMount): string | undefined {
+  if (task.isCommand === true) return undefined;
+  const { Command, Args } = task.spec.ContainerSpec;
+  const image = getImageName({ Name: task.serviceName, TaskTemplate: task.spec }) || task.serviceId;
+  return describeDatabase(task, mount) ?? JSON.stringify([image, Command, Args, normalizePath(mount.target)]);
 }
 
 /** Returns a value that is equal for servers that use the same files of a mount. A command is a client of the server. */
