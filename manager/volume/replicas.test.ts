@@ -261,3 +261,20 @@ test.each([
   run(`holds w1 /srv/db:${content}`);
   expect(getLocalRestart(state, state.serviceByName("db"), newest()).blockedBy).toBe(blocker);
 });
+
+test("refuses to end the standby copy of an anonymous volume", () => {
+  const { world, state, run } = kinds.anonymous();
+  run("update db skein.standby=1h");
+  const { id, meta, spec } = state.serviceByName("db");
+  expect(spec.Labels).toHaveProperty(["skein.standby"]);
+  const update = {
+    kind: "updateService",
+    id,
+    version: meta.version,
+    registryAuthFrom: "spec",
+    rollback: false,
+    by: "admin",
+  };
+  const [result] = world.turn([{ ...update, spec: { ...spec, Labels: {} } }]).results;
+  expect(result.losses).toMatchObject([{ Name: "standby:db:/data" }]);
+});

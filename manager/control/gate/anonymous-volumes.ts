@@ -1,6 +1,8 @@
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { classifyMount } from "../../../model/service/mount-kind.ts";
 import { omitIgnoredData } from "../../../model/service/outside-data.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { type DataMount, normalizePath } from "../../../model/volume/data-mount.ts";
 import { listHoldingMounts } from "../../volume/replicas.ts";
@@ -10,10 +12,7 @@ import type { Transition } from "./transition.ts";
 export function listLostAnonymousVolumes({ before: view, changed }: Transition): readonly Loss[] {
   return changed.flatMap(({ name, before, after }) => {
     if (before === undefined) return [];
-    const lost = [...view.replicasOf(before.id)]
-      .filter(({ mounts }) => mounts.some(({ kind }) => kind === "anonymous"))
-      .flatMap(({ slot, nodeId }) => listHoldingMounts(view, before, slot, nodeId))
-      .filter((mount) => mount.kind === "anonymous" && (after === undefined || isHidden(mount, after.spec)));
+    const lost = listAnonymousData(view, before).filter((mount) => after === undefined || isHidden(mount, after.spec));
     return [...Map.groupBy(lost, ({ target }) => target)].map(([target, volumes]): Loss => {
       const names = volumes
         .slice(0, 3)
@@ -30,6 +29,16 @@ export function listLostAnonymousVolumes({ before: view, changed }: Transition):
       };
     });
   });
+}
+
+/** Returns the anonymous volumes with files of all replicas. */
+export function listAnonymousData(view: View, service: ConfiguredService): readonly DataMount[] {
+  const row = view.service(service.id);
+  if (row === undefined) return [];
+  return [...view.replicasOf(service.id)]
+    .filter(({ mounts }) => mounts.some(({ kind }) => kind === "anonymous"))
+    .flatMap(({ slot, nodeId }) => listHoldingMounts(view, row, slot, nodeId))
+    .filter(({ kind }) => kind === "anonymous");
 }
 
 function isHidden({ name, target }: DataMount, spec: ServiceSpec): boolean {

@@ -1,11 +1,12 @@
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
-import { getBackupPolicy } from "../../../model/labels/features/backups.ts";
+import { getBackupPolicy, selectBackupVolumes } from "../../../model/labels/features/backups.ts";
 import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { listDataSources } from "../../../model/stack/spec.ts";
 import { formatVolumeName } from "../../../model/volume/display-name.ts";
-import type { Transition } from "./transition.ts";
+import { listAnonymousData } from "./anonymous-volumes.ts";
+import type { ServiceTransition, Transition } from "./transition.ts";
 
 interface Protection {
   readonly kind: "backups" | "standby";
@@ -13,6 +14,8 @@ interface Protection {
   readonly labels: string;
   /** Returns the mount sources that the spec protects in this way. */
   readonly listSources: (spec: ServiceSpec) => readonly string[];
+  /** Whether the spec protects an anonymous volume at this path. */
+  readonly coversPath: (spec: ServiceSpec, path: string) => boolean;
 }
 
 const protections: readonly Protection[] = [
@@ -21,41 +24,50 @@ const protections: readonly Protection[] = [
     title: "backups",
     labels: "skein.backup.to",
     listSources: (spec) => getBackupPolicy(spec)?.sources ?? [],
+    coversPath: isBackedUp,
   },
   {
     kind: "backups",
     title: "scheduled backups",
     labels: "skein.backup.schedule",
     listSources: (spec) => (getBackupPolicy(spec)?.schedule && getBackupPolicy(spec)?.sources) ?? [],
+    coversPath: (spec, path) => getBackupPolicy(spec)?.schedule !== undefined && isBackedUp(spec, path),
   },
   {
     kind: "standby",
     title: "standby copy",
     labels: "skein.standby",
     listSources: (spec) => (getStandbyPolicy(spec) === undefined ? [] : listDataSources(spec)),
+    coversPath: (spec) => getStandbyPolicy(spec) !== undefined,
   },
 ];
 
 /** Lists the data that stays in use, but loses its backups or its standby copy. Another service may take them over. */
-export function listLostCopies({ services, changed }: Transition): readonly Loss[] {
+export function listLostCopies({ before: view, services, changed }: Transition): readonly Loss[] {
   const specs = services.flatMap(({ after }) => after?.spec ?? []);
   const used = new Set(
     specs
       .flatMap(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Mounts?.filter(isDataMount) ?? [])
       .map((each) => each.Source),
   );
-  const losses = protections.flatMap(({ kind, title, labels, listSources }) => {
+  const losses = protections.flatMap(({ kind, title, labels, listSources, coversPath }) => {
     const kept = new Set(specs.flatMap((spec) => listSources(spec).map((source) => toKey(source, spec))));
-    return changed.flatMap(({ name, before }) =>
-      before === undefined
-        ? []
-        : listSources(before.spec)
-            .filter((source) => used.has(source) && !kept.has(toKey(source, before.spec)))
-            .map((source): Loss => {
-              const volume = formatVolumeName(source, before.spec);
-              const Message = `service ${name} loses the ${title} of ${volume}: to prevent that, restore the setting (${labels})`;
-              return { Kind: kind, Name: toLossName(kind, volume), Service: name, Message };
-            }),
+    const listUnprotected = ({ name, before, after }: ServiceTransition): readonly string[] => {
+      if (before === undefined) return [];
+      const sources = listSources(before.spec).filter((each) => used.has(each) && !kept.has(toKey(each, before.spec)));
+      const paths = [...new Set(listAnonymousData(view, before).map(({ target }) => target))].filter(
+        (path) => after !== undefined && coversPath(before.spec, path) && !coversPath(after.spec, path),
+      );
+      return [
+        ...sources.map((source) => formatVolumeName(source, before.spec)),
+        ...paths.map((path) => `${name}:${path}`),
+      ];
+    };
+    return changed.flatMap((change) =>
+      listUnprotected(change).map((volume): Loss => {
+        const Message = `service ${change.name} loses the ${title} of ${volume}: to prevent that, restore the setting (${labels})`;
+        return { Kind: kind, Name: toLossName(kind, volume), Service: change.name, Message };
+      }),
     );
   });
   // The end of all backups includes the end of their schedule.
@@ -65,4 +77,8 @@ export function listLostCopies({ services, changed }: Transition): readonly Loss
 /** One name template gives each service its own volumes. */
 function toKey(source: string, { Name }: ServiceSpec): string {
   return source.includes(".Service.") ? `${source} of ${Name}` : source;
+}
+
+function isBackedUp(spec: ServiceSpec, path: string): boolean {
+  return getBackupPolicy(spec) !== undefined && selectBackupVolumes(spec, [{ source: path, path }]).length > 0;
 }
