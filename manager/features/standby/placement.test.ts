@@ -143,9 +143,9 @@ test("advises a rollback instead of empty volumes when an update has added a vol
   cluster.wait(minuteMs);
   cluster.plan();
   const problems = JSON.stringify(findProblems(cluster.state, cluster.leader.now));
-  expect(problems).toMatch(/skein service rollback db.*skein service failover db/);
+  expect(problems).toMatch(/skein service rollback --yes db.*skein service failover db/);
   expect(problems).not.toContain("volume forget");
-  expect(() => cluster.start(id)).toThrow("skein service rollback db");
+  expect(() => cluster.start(id)).toThrow("skein service rollback --yes db");
 });
 
 test("advises a failover instead of empty volumes when the service is deployed under a new name during the outage", () => {
