@@ -125,6 +125,7 @@ export class ContainerActions {
         this.#createOrFindContainer(labeledPlan, task, waitSignal),
       );
       const { id } = container;
+      await this.writers.rejectBlockedSuccessor(task, id);
       await this.volumes.track(listHostPaths(plan.spec, task), task);
       if (plan.networking.gateway === undefined) this.#tasksOnGatewayNetwork.add(task.id);
       await this.#completeFiles(plan, task.id, id);

@@ -93,6 +93,19 @@ test.each(mounts)("waits while a foreign container writes to %j", async (mount, 
   expect(harness.leader.lastOf("t1").error).toBeUndefined();
 });
 
+test("rejects an update's new task while the old task runs, if a foreign container would block it", async () => {
+  const [mount, foreign] = mounts[0];
+  const Mounts = [{ ...mount, Target: "/data" }];
+  await runTask(replica("t1", Mounts));
+  addForeignContainer(foreign);
+  harness.leader.change([replica("t2", Mounts, { desiredState: "ready" })]);
+  await harness.untilState("t2", "rejected");
+  expect(harness.leader.lastOf("t2").error).toContain("container old-db-1");
+  expect(harness.leader.lastOf("t1").state).toBe("running");
+  harness.leader.change([replica("t3", Mounts, { desiredState: "ready", data: {} })]);
+  await harness.untilState("t3", "ready");
+});
+
 test.each([
   ["only reads", false, data],
   ["writes to shareable data", true, {}],

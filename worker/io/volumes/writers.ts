@@ -1,5 +1,6 @@
 import { realpath } from "node:fs/promises";
 import { EngineError } from "../../../base/docker/error.ts";
+import { precondition } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { volumeSharingLabel } from "../../../model/labels/volume-sharing.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
@@ -11,6 +12,8 @@ import { hasDatabaseFiles } from "../../engine/volumes/database-files.ts";
 import { inspectHostPath } from "../../engine/volumes/host-path.ts";
 import { label } from "../../naming.ts";
 import { listExclusiveTargets } from "../../replica-data.ts";
+
+const foreignWriterFix = `stop that container, or set the label ${volumeSharingLabel}=on if both may write`;
 
 /** The task waits, and its status shows the message. */
 export class OtherWriterError extends EngineError {
@@ -37,8 +40,7 @@ export class WriterGuard {
   async run(task: TaskItem, containerId: string, signal: AbortSignal, start: () => Promise<void>): Promise<void> {
     const targets = listExclusiveTargets(task);
     if (targets.length === 0) return await start();
-    const container = await this.#engine.inspect(containerId);
-    const mounts = (container?.mounts ?? []).filter(({ target }) => targets.includes(normalizePath(target)));
+    const mounts = await this.#listMounts(containerId, targets);
     const databases: ContainerMount[] = [];
     for (const mount of task.isCommand === true ? [] : mounts)
       if (describeDatabase(task, mount) !== undefined || (await hasDatabaseFiles(mount.source))) databases.push(mount);
@@ -51,6 +53,33 @@ export class WriterGuard {
     await (database === undefined ? checkAndStart() : this.#starts.run(getName(database), signal, checkAndStart));
   }
 
+  /**
+   * Fails an update while its old task still runs, if the new task would have to wait for a container that Skein does not
+   * manage. Otherwise, the old task would stop, and neither the update nor its rollback could start a task.
+   */
+  async rejectBlockedSuccessor(task: TaskItem, containerId: string): Promise<void> {
+    const targets = task.desiredState === "ready" ? listExclusiveTargets(task) : [];
+    if (targets.length === 0) return;
+    const running = await this.#engine.listRunning();
+    const hasPredecessor = running.some(({ labels }) => {
+      const item = this.#getAssignments().get(`task/${labels[label.taskId]}`);
+      const isSameSlot = item?.kind === "task" && item.serviceId === task.serviceId && item.slot === task.slot;
+      return isSameSlot && item.desiredState === "running";
+    });
+    if (!hasPredecessor) return;
+    for (const mount of await this.#listMounts(containerId, targets))
+      for (const other of running.filter(isForeign))
+        if ((await findSameData(mount, other.mounts)) !== undefined)
+          throw precondition(
+            `container ${other.name}, which Skein does not manage, writes to ${describeData(mount)}, so the old task keeps running: ${foreignWriterFix}`,
+          );
+  }
+
+  async #listMounts(containerId: string, targets: readonly string[]): Promise<readonly ContainerMount[]> {
+    const container = await this.#engine.inspect(containerId);
+    return (container?.mounts ?? []).filter(({ target }) => targets.includes(normalizePath(target)));
+  }
+
   async #requireSoleWriter(
     task: TaskItem,
     containerId: string,
@@ -60,10 +89,10 @@ export class WriterGuard {
     for (const other of await this.#engine.listRunning()) {
       const match = other.id === containerId ? undefined : await findSameData(mount, other.mounts);
       if (match === undefined) continue;
-      const data = mount.volume === undefined ? mount.source : `volume ${mount.volume}`;
-      if (!(label.managed in other.labels) || (label.attachment in other.labels && !(label.taskId in other.labels)))
+      const data = describeData(mount);
+      if (isForeign(other))
         throw new OtherWriterError(
-          `waiting for container ${other.name}, which Skein does not manage, to stop writing to ${data}: stop that container, or set the label ${volumeSharingLabel}=on if both may write`,
+          `waiting for container ${other.name}, which Skein does not manage, to stop writing to ${data}: ${foreignWriterFix}`,
         );
       const item = this.#getAssignments().get(`task/${other.labels[label.taskId]}`);
       if (isDatabase && item?.kind === "task" && describeServer(task, mount) === describeServer(item, match))
@@ -94,6 +123,14 @@ function describeDatabase({ spec, serviceName, isCommand }: TaskItem, { target }
   return normalizePath(
     `${mount?.VolumeOptions?.Subpath ?? ""}/${directory.startsWith(target) ? directory.slice(target.length) : ""}`,
   );
+}
+
+function isForeign({ labels }: Pick<ContainerStatus, "labels">): boolean {
+  return !(label.managed in labels) || (label.attachment in labels && !(label.taskId in labels));
+}
+
+function describeData({ volume, source }: ContainerMount): string {
+  return volume === undefined ? source : `volume ${volume}`;
 }
 
 function getName({ volume, source }: ContainerMount): string {
