@@ -25,7 +25,10 @@ async function scraper(node: FakeNode): Promise<(path: string) => Promise<{ stat
 test("serves current cluster metrics on the leader only", async () => {
   const [node, fake] = [new FakeNode(), new FakeManager()];
   const web = sample.service("web", sample.spec("web", { Mode: { Replicated: { Replicas: 3 } } }));
-  fake.put("service", { ...web, updateStatus: { state: "paused", startedAt: 0, message: "" } });
+  fake.put("service", {
+    ...web,
+    updateStatus: { state: "paused", startedAt: 0, message: "", failure: { cause: "exit 1" } },
+  });
   fake.put("task", sample.task("t1", web));
   const error = "task: non-zero exit (137): out of memory";
   fake.put("task", sample.task("t0", web, { status: { state: "failed", timestamp: 9_000, message: "", error } }));

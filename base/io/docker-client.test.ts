@@ -97,7 +97,9 @@ test("caps the API version at the newest version that Skein implements", async (
     "GET /v1.52/events",
     "GET /v1.52/info",
     "GET /v1.52/plugins",
+    "GET /v1.52/images/busybox:latest/json",
     "POST /v1.52/containers/create",
+    "GET /v1.52/images/busybox:latest/json",
     "POST /v1.52/containers/create",
   ]);
 });

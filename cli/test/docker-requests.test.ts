@@ -77,9 +77,14 @@ describe("skein matches docker's recorded requests", () => {
     });
     const recorded = golden[name] ?? [];
     if (line.args[0] === "stack" && line.args[1] === "deploy") expectSameObjects(sent, recorded);
-    else expect(sent).toEqual(withoutSwarmDefaults(recorded, line.args));
+    else expect(sent).toEqual(withoutSwarmDefaults([...(extraRequests[name] ?? []), ...recorded], line.args));
   });
 });
+
+/** Requests that only skein sends. Before it removes a stack, the leader checks what the removal would lose. */
+const extraRequests: Record<string, readonly RecordedRequest[]> = {
+  "stack rm": [{ call: "POST /skein/v1/stacks/counter/removal", body: undefined }],
+};
 
 /** docker fills in Swarm's order and failure action. Skein leaves them to the managers. */
 function withoutSwarmDefaults(recorded: readonly RecordedRequest[], args: readonly string[]): unknown {

@@ -9,7 +9,7 @@ import { createJoinToken } from "../../manager/ca/join-token.ts";
 import { ManagerListener } from "../../manager/io/rpc/listener.ts";
 import { Trust } from "../../manager/io/rpc/trust.ts";
 import type { Role } from "../../model/node/node.ts";
-import { authority } from "../../proto/rpc.ts";
+import { authority, managers } from "../../proto/rpc.ts";
 import { freePort } from "../../test/cluster/harness/cluster.ts";
 import { enroll } from "./enroll.ts";
 
@@ -81,6 +81,11 @@ async function startAuthority({
         managers: [{ nodeId: "x", address: "127.0.0.1:1" }],
       });
     },
+  });
+  // A manager that lacks this method counts as too old.
+  server.addService(managers, {
+    compareGenerations: (_call: unknown, reply: grpc.sendUnaryData<object>) =>
+      reply({ code: grpc.status.PERMISSION_DENIED }),
   });
   const key = generateKey();
   const node = { nodeId: asId<"node">("x"), clusterId, role, publicKey: getPublicKey(key), validity } as const;

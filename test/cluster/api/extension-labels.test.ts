@@ -17,6 +17,8 @@ let stack = "s";
 
 beforeAll(async () => {
   const [manager] = await startSwarm(cluster, 1, 0);
+  // Without the image, tasks are rejected, and each update is rolled back.
+  manager.engine.images.add("busybox:latest");
   engine.networks = [];
   await engine.listen(manager.engineSocket);
   host = `unix://${manager.socket}`;

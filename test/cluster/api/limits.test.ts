@@ -172,7 +172,7 @@ const cases: Readonly<Record<string, Case>> = {
   "Port number": [65_535, (PublishedPort) => service({ EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort }] } })],
   "Automatically chosen ports in the cluster, per protocol": [
     dynamicPorts.last - dynamicPorts.first + 1,
-    (count) => service({ EndpointSpec: { Ports: many(count, (at) => ({ TargetPort: at + 1 })) } }),
+    (count) => service({ EndpointSpec: { Ports: many(count, (at) => ({ TargetPort: 40_000 + at })) } }),
   ],
   "Network spec": [
     limits.specBytesMax,
@@ -267,7 +267,7 @@ test("manages a service that has the maximum number of ports", async () => {
     TaskTemplate: { ContainerSpec: { Image: "busybox", Env }, Placement: { Constraints: ["node.id==none"] } },
     Mode: { Replicated: { Replicas: 2 } },
     EndpointSpec: {
-      Ports: many(12_000, (at) => ({ Protocol: "udp", TargetPort: 10_000 + at, PublishedPort: 10_000 + at })),
+      Ports: many(12_000, (at) => ({ Protocol: "udp", TargetPort: 40_000 + at, PublishedPort: 10_000 + at })),
     },
   });
   const id = await create("/services/create", spec([]));

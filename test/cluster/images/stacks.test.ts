@@ -194,8 +194,8 @@ describe("stacks", () => {
     await create(admin, "db", "postgres:17");
     await create(both, "bank_db", "postgres:17");
     expect([await getImage("db"), await getImage("bank_db")]).toEqual(["postgres:17", "postgres:17"]);
-    const { body } = await create(admin, "shop_db", `postgres:17@${registryDigest}`);
-    expect(body.Warnings).toEqual([expect.stringContaining(`specify postgres:17@${pushed}`)]);
+    const { status, body } = await create(admin, "shop_db", `postgres:17@${registryDigest}`);
+    expect([status, body.message]).toEqual([400, expect.stringContaining(`specify postgres:17@${pushed}`)]);
     expect((await both.commit("postgres:17", ["not postgres"])).body.message).toContain("--stack");
   });
 

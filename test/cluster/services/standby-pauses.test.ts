@@ -84,18 +84,14 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
     expect(listAlerts()).toEqual([expect.stringMatching(/not being refreshed.*further pauses are postponed/)]);
   });
 
-  test("never pauses the task in the live mode, even if the source does not know that mode", async () => {
+  test("never pauses the task in the live mode", async () => {
     const labels = ["--label-rm", "skein.standby.max-pause", "--label-add", "skein.standby.mode=live"];
     expect(await cli("service", "update", "-d", ...labels, "db")).toMatchObject({ exitCode: 0 });
-    actAsOldSource();
-    expect(await refresh()).toBe(0);
-    expect(getStandby().error).toContain("upgrade skeind");
-    vi.restoreAllMocks();
     expect(await refresh()).toBe(0);
     await until("the end of the error", async () => getStandby().error === undefined);
     const storage = world.path("w2", `skein-standby-${getStandby().id}`);
     const { current } = JSON.parse(fs.readFileSync(`${storage}/standby.json`, "utf8"));
-    expect(fs.readFileSync(`${storage}/${current}/db_data/file`, "utf8")).toBe("row".repeat(5));
+    expect(fs.readFileSync(`${storage}/${current}/db_data/file`, "utf8")).toBe("row".repeat(4));
   });
 
   test("exports the standby copy under the name of its volume, and under its own name", async () => {
@@ -107,7 +103,7 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
       const [response] = await once(get(options), "response");
       const input = await buffer(response);
       expect(response.statusCode, `${input}`).toBe(200);
-      expect(execFileSync("tar", ["-xOf", "-", path], { input, encoding: "utf8" })).toBe("row".repeat(5));
+      expect(execFileSync("tar", ["-xOf", "-", path], { input, encoding: "utf8" })).toBe("row".repeat(4));
     }
     expect((await cli("audit")).stdout).toContain("volume export");
   });

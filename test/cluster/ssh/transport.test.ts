@@ -6,6 +6,7 @@ import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { version } from "../../../base/version.ts";
 import { setUpImageTest } from "../../../cli/image/test/setup.ts";
 import { TestSshServer } from "../../../cli/ssh/test/server.ts";
 import { SshTransport } from "../../../cli/ssh/transport.ts";
@@ -37,7 +38,14 @@ async function serveManager(handle: RequestListener, features = "idempotency-key
   const path = `${mkdtempSync(`${server.directory}/api-`)}/api.sock`;
   const manager = createServer((incoming, response) => {
     if (incoming.url !== "/_ping") return handle(incoming, response);
-    response.writeHead(200, { "api-version": "1.50", "skein-features": features, swarm: "active/manager" }).end();
+    response
+      .writeHead(200, {
+        "api-version": "1.50",
+        "skein-features": features,
+        "skein-version": version,
+        swarm: "active/manager",
+      })
+      .end();
   });
   await once(manager.listen(path), "listening");
   onTestFinished(() => void manager.close());

@@ -28,7 +28,7 @@ let warnings: unknown[];
 
 beforeEach(async () => {
   directory = mkdtempSync("/dev/shm/skein-settings-");
-  responses = { "/_ping": "OK", "/plugins": [], "/containers/create": { Id: "c1" } };
+  responses = { "/_ping": "OK", "/plugins": [], "/containers/create": { Id: "c1" }, "/images/busybox:latest/json": {} };
   setInfo({});
   warnings = [];
   server = createServer(async (request, response) => {

@@ -33,14 +33,14 @@ function createState(items: readonly AssignmentItem[], message = "started"): Sav
 
 const load = (): Promise<SavedState> => new StateStore(directory, nodeId).load();
 
-async function openDisk(): Promise<{ readonly disk: StateStore; save(state: SavedState): Promise<void> }> {
+async function openDisk(): Promise<{ save(state: SavedState): Promise<void> }> {
   const disk = new StateStore(directory, nodeId);
   await disk.load();
   const save = (state: SavedState): Promise<void> => {
     disk.setSource(() => state);
     return disk.save();
   };
-  return { disk, save };
+  return { save };
 }
 
 test("writes only the changes each time the state is saved, even after a crash", async () => {

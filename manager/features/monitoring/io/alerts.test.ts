@@ -263,7 +263,9 @@ test("sends no alert about a preview, but does for an ordinary stack with a simi
     const spec = sample.spec(`${id}_web`, { Labels: { "com.docker.stack.namespace": id } });
     manager.put(
       "service",
-      sample.service(id, spec, { updateStatus: { state: "paused", startedAt: now, message: "failed" } }),
+      sample.service(id, spec, {
+        updateStatus: { state: "paused", startedAt: now, message: "failed", failure: { cause: "exit 1" } },
+      }),
     );
   }
   await watch(new AlertNotifier(port), 600);
