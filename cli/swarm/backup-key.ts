@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { getErrorMessage } from "../../base/error.ts";
 import { CliError } from "../../client/error.ts";
+import { decodeText } from "../../client/text/encoding.ts";
 import { readFileLimited } from "../read-limited.ts";
 
 /** Extracts the age secret keys from a key file or a pasted line. `source` names the input in the error. */
@@ -17,7 +18,8 @@ export function readKeyFile(path: string, directory: string): readonly string[] 
   } catch (error) {
     throw new CliError(`failed to read --key-file ${path}: ${getErrorMessage(error)}`);
   }
-  // A key is ASCII and has a checksum, so the file's encoding cannot change it unnoticed. Strip NUL bytes, because
-  // Windows editors and PowerShell may have saved the file as UTF-16.
-  return parseSecretKeys(bytes.toString("latin1").replaceAll("\0", ""), `--key-file ${path}`);
+  // The advice to save the file as UTF-8 would destroy a backup that was passed by mistake.
+  if (bytes.indexOf("age-encryption.org/") === 0)
+    throw new CliError(`--key-file ${path} contains no backup key: it is an encrypted file, such as the backup itself`);
+  return parseSecretKeys(decodeText(bytes, `--key-file ${path}`), `--key-file ${path}`);
 }
