@@ -104,6 +104,15 @@ test("caps the API version at the newest version that Skein implements", async (
   ]);
 });
 
+test("inspects an image that is pinned to a digest only once, however many containers use the image", async () => {
+  offered = "1.44";
+  const Image = `busybox@sha256:${"0".repeat(64)}`;
+  await Promise.all([engine.imageVolumes(Image), engine.imageVolumes(Image)]);
+  await create({ Image });
+  await create({ Image });
+  expect(requests.filter((line) => line.includes("/images/"))).toEqual([`GET /v1.44/images/${Image}/json`]);
+});
+
 test("negotiates the API version again after the engine was replaced", async () => {
   offered = "1.41";
   await create({});

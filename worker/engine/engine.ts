@@ -33,7 +33,7 @@ export interface Engine {
    * image was only built or loaded locally.
    */
   registryDigest(image: string): Promise<string | undefined>;
-  /** Returns the paths that the image declares with `VOLUME`. Throws "absent" if the image does not exist. */
+  /** Returns the paths that the image declares with `VOLUME`. May throw "absent" if the image does not exist. */
   imageVolumes(image: string): Promise<readonly string[]>;
   /** Pulls an image. The call has no time limit once the registry has responded. */
   pull(image: string, request: PullRequest): Promise<void>;

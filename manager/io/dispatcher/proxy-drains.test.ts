@@ -88,7 +88,10 @@ test.each([
 ])(
   "shortens the drain only if new requests are waiting for a replacement task (%i replicas, %s)",
   async (replicas, change, ms) => {
-    const { scenario, countDrainingAfter } = stopTasks(busy, route("a.test"), { replicas, change });
+    const { scenario, countDrainingAfter } = stopTasks(busy, `${route("a.test")} order=stop-first`, {
+      replicas,
+      change,
+    });
     scenario.run("work");
     expect([await countDrainingAfter(ms - 1), await countDrainingAfter(1)]).toEqual([1, 0]);
   },

@@ -75,9 +75,11 @@ test("a write costs one Raft entry and one fsync per manager, and a read costs n
 test("starting a task costs one create, one start and one inspect request to the engine", async () => {
   const manager = assertPresent((await startSwarm(cluster, 1, 0))[0], "the manager");
   manager.engine.images.add(image);
-  // `engine.calls` lists only the calls that change something. The real engine client answers `info` from a cache.
+  // The real engine client answers these calls from a cache.
+  const cached = ["info", "imageVolumes"];
+  // `engine.calls` lists only the calls that change something.
   const spies = Object.entries(Object.getOwnPropertyDescriptors(MemoryEngine.prototype))
-    .filter(([name, { value }]) => name !== "constructor" && name !== "info" && typeof value === "function")
+    .filter(([name, { value }]) => name !== "constructor" && !cached.includes(name) && typeof value === "function")
     .map(([name]) => [name, vi.spyOn(manager.engine, name as "ping")] as const); // Any method's name fits here.
   await createService(manager, "web", operations);
   await until("the tasks to run", async () => {

@@ -193,7 +193,7 @@ describe("a context with several managers", () => {
     }, "");
     const { run } = await createContext(await serveManager(crashAfterWrite), older);
     const { exitCode, stderr } = await run("service", "create", "--no-resolve-image", "--detach", "busybox");
-    expect([exitCode, requests]).toEqual([1, ["GET /version"]]);
+    expect([exitCode, requests]).toEqual([1, []]);
     expect(stderr).toContain("check whether the command took effect");
   });
 

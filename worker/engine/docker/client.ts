@@ -27,6 +27,7 @@ import { identifyRun } from "./engine-run.ts";
 import { execInContainer, runHealthCheck } from "./exec.ts";
 import { getImageDirectory, type ImageStoreInfo } from "./image-directory.ts";
 import { buildPullQuery } from "./image-reference.ts";
+import { ImageVolumes } from "./image-volumes.ts";
 import { findRegistryDigest, type ImageInspection, pullImage } from "./images.ts";
 import { parseJsonLines } from "./json-lines.ts";
 import { LogLineDecoder } from "./log-frames.ts";
@@ -58,6 +59,7 @@ export class DockerEngine implements Engine {
   readonly #http: DockerHttp;
   readonly #socketPath: string;
   readonly #logRotation: LogRotation;
+  readonly #imageVolumes: ImageVolumes;
   readonly #closed = new AbortController();
   #info: Promise<EngineInfo> | undefined;
 
@@ -65,6 +67,7 @@ export class DockerEngine implements Engine {
     this.#http = new DockerHttp(socketPath, silenceMax);
     this.#socketPath = socketPath;
     this.#logRotation = new LogRotation(this.#http);
+    this.#imageVolumes = new ImageVolumes(this.#http);
     this.volumeStore = new DockerVolumeStore(this.#http, () => this.info());
   }
 
@@ -117,9 +120,8 @@ export class DockerEngine implements Engine {
     return (found as { readonly Id: string } | undefined)?.Id;
   }
 
-  async imageVolumes(image: string): Promise<readonly string[]> {
-    const { Config } = (await this.#http.call({ path: `/images/${image}/json` })) as ImageInspection;
-    return Object.keys(Config?.Volumes ?? {});
+  imageVolumes(image: string): Promise<readonly string[]> {
+    return this.#imageVolumes.list(image);
   }
 
   async registryDigest(image: string): Promise<string | undefined> {
@@ -151,8 +153,13 @@ export class DockerEngine implements Engine {
   }
 
   async #withDataPriority(plan: ContainerPlan): Promise<ContainerPlan> {
-    const path = `/images/${plan.spec.ContainerSpec.Image}/json`;
-    return await withDataPriority(plan, () => ignoreError("absent", this.#http.call({ path })));
+    return await withDataPriority(plan, () =>
+      this.imageVolumes(plan.spec.ContainerSpec.Image).catch((error: unknown) => {
+        // The request that creates the container reports the missing image.
+        if (isEngineError(error, "absent")) return [];
+        throw error;
+      }),
+    );
   }
 
   async prepareCreate(spec: ContainerPlan["spec"]): Promise<void> {
@@ -209,6 +216,7 @@ export class DockerEngine implements Engine {
     // Remove the image by ID. The engine does not store names that contain both a tag and a digest, so removing the
     // image by such a name would fail.
     const id = await this.imageId(idOrName);
+    this.#imageVolumes.clear();
     if (id !== undefined) await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/images/${id}` }));
   }
 

@@ -1,6 +1,5 @@
 import { execFile } from "node:child_process";
 import { nanosPerMs } from "../../../base/clock.ts";
-import { asObject, getField } from "../../../base/json.ts";
 import { getOomScore, getStopGraceMs } from "../../../model/service/data-priority.ts";
 import { writesFiles } from "../../../model/service/mount-kind.ts";
 import type { ContainerPlan } from "../plan.ts";
@@ -8,14 +7,12 @@ import type { ContainerPlan } from "../plan.ts";
 /** Fills in the OOM score, and the time that the engine gives the container to stop when the host shuts down. */
 export async function withDataPriority(
   plan: ContainerPlan,
-  inspectImage: () => Promise<unknown>,
+  listImageVolumes: () => Promise<readonly string[]>,
 ): Promise<ContainerPlan> {
   const spec = plan.spec.ContainerSpec;
   const hasData =
     writesFiles(plan.spec) ||
-    Object.keys(asObject(getField(getField(await inspectImage(), "Config"), "Volumes"))).some(
-      (path) => spec.Mounts?.some(({ Target }) => Target === path) !== true,
-    );
+    (await listImageVolumes()).some((path) => spec.Mounts?.some(({ Target }) => Target === path) !== true);
   const ContainerSpec = {
     ...spec,
     OomScoreAdj: getOomScore(spec, { hasData, canLowerScore: await canLowerOomScore() }),
