@@ -4,6 +4,7 @@ import { getAnonymousVolumeName } from "../../model/volume/anonymous-name.ts";
 import { getLocalRestart } from "../features/restarts/rule.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
+import { apply } from "../store/state.ts";
 
 /** A cluster of the workers w1 and w2, whose first task runs on w1. */
 function start(options: string) {
@@ -192,6 +193,26 @@ describe("a second server on a database's files", () => {
     const { run } = start(options);
     expect(run("scale db 2")).toContain("would run 2 database servers");
     expect(run(`create new replicas=3 ${options}`)).toContain("would run 3 database servers");
+  });
+
+  /** The previous version accepted two servers without the label. */
+  function inheritServers(options: string) {
+    const { run, world, state } = start(`${postgres} replicas=2 skein.volume-sharing=on ${options}`.trim());
+    const service = state.serviceByName("db");
+    const row = { ...service, spec: { ...service.spec, Labels: {} } };
+    apply(state, { index: state.index + 1, nowMs: world.now, changes: [{ table: "service", id: row.id, row }] });
+    return run;
+  }
+
+  test("may stay after an upgrade, but is not updated while it shares a node", () => {
+    const run = inheritServers("constraint=node.hostname==w1");
+    expect(run("update db label=team=a")).not.toContain("database servers");
+    expect(run("update db force")).toContain("would run 2 database servers");
+    expect(run("update db force replicas=1")).not.toContain("database servers");
+  });
+
+  test("is updated after an upgrade if it has its own node", () => {
+    expect(inheritServers("")("update db force")).not.toContain("database servers");
   });
 
   test("is refused for another stack on the same host path", () => {

@@ -15,6 +15,7 @@ import type { Mount, ServiceSpec, UpdateConfig } from "../../model/service/spec.
 import { isSame } from "../../model/service/spec-equality.ts";
 import { isDatabaseDirectory } from "../../model/volume/database.ts";
 import { hasAnonymousData, pinsReplicas } from "./replicas.ts";
+import { listSlots } from "./slot-data.ts";
 
 /*
  * A replica's data has one writer. The planner therefore never overlaps two tasks of such a replica, and the managers
@@ -50,7 +51,7 @@ export function overlapsOnMove(view: View, service: ConfiguredService): boolean 
 export function rejectSecondWriter(view: View, spec: ServiceSpec, service: Service | undefined): void {
   if (switchLabel in spec.Labels) return;
   const before = service && getRequestedService(service).spec;
-  rejectSecondServer(spec, before);
+  rejectSecondServer(view, spec, service);
   if (isSame(spec.TaskTemplate, before?.TaskTemplate)) return;
   const isExclusive = needsSingleWriter(view, spec, service);
   const next = service && { ...omit(service, ["updateStatus"]), spec };
@@ -67,14 +68,22 @@ export function rejectSecondWriter(view: View, spec: ServiceSpec, service: Servi
     );
 }
 
-function rejectSecondServer(spec: ServiceSpec, before: ServiceSpec | undefined): void {
+function rejectSecondServer(view: View, spec: ServiceSpec, service: Service | undefined): void {
   const mount = findSharedDatabase(spec);
   if (mount === undefined) return;
   const replicas = countReplicas(spec);
-  if (before !== undefined && findSharedDatabase(before) !== undefined && countReplicas(before) >= replicas) return;
+  if (service !== undefined && mayKeepServers(view, spec, service)) return;
   throw precondition(
     `service ${spec.Name} would run ${replicas} database servers on the files in ${mount.Source}, which can destroy the data: run one replica, or give each replica its own files with a source such as ${mount.Source}-{{.Task.Slot}}`,
   );
+}
+
+/** Existing servers may stay. Those that share a node cannot be replaced, because a new one would wait for the others. */
+function mayKeepServers(view: View, spec: ServiceSpec, service: Service): boolean {
+  const before = getRequestedService(service).spec;
+  if (findSharedDatabase(before) === undefined || countReplicas(before) < countReplicas(spec)) return false;
+  const nodes = listSlots(view, service).flatMap((slot) => view.replica(service.id, slot)?.nodeId ?? []);
+  return isSame(spec.TaskTemplate, before.TaskTemplate) || new Set(nodes).size === nodes.length;
 }
 
 function findSharedDatabase(spec: ServiceSpec): Mount | undefined {
