@@ -7,10 +7,10 @@ test("lists the replicas with local host paths and adopted volumes, and no servi
     Content,
     Hostname: "w1",
     Services: [service],
-    Tasks: [{}],
+    Tasks: [{ Name: `${service}.1.abc` }],
   });
   const copies = [
-    copy("/srv/db", "data", "db"),
+    { ...copy("/srv/db", "data", "db"), Services: ["db", "web"] },
     copy("a".repeat(64), "data", "blog"),
     copy("b".repeat(64), "mounted", "web"),
     copy("/mnt/nas", "remote", "web"),

@@ -18,9 +18,11 @@ export async function describePinnedServices(api: Pick<Api, "get">): Promise<rea
   );
   const lines = copies.flatMap(({ Name, Hostname, Content, Services, Tasks }) => {
     const holds = isHostPath(Name) ? Content !== "remote" : isAnonymousVolumeName(Name) && Content === "data";
-    if (!holds || Tasks.length === 0) return [];
+    if (!holds) return [];
     const data = isHostPath(Name) ? Name : `anonymous volume ${Name.slice(0, 12)}`;
-    return Services.filter((name) => names.has(name)).map((name) => escapeLine(`  ${name} on ${Hostname} (${data})`));
+    // `Services` includes those that mount the same path on another node.
+    const users = Services.filter((name) => names.has(name) && Tasks.some((task) => task.Name.startsWith(`${name}.`)));
+    return users.map((name) => escapeLine(`  ${name} on ${Hostname} (${data})`));
   });
   if (lines.length === 0) return [];
   return [
