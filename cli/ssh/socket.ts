@@ -20,6 +20,8 @@ export class SshSocket extends Duplex {
 
   constructor(open: (signal: AbortSignal) => Promise<SshSession>) {
     super();
+    // The HTTP agent would reuse an idle socket whose session has ended, and that request would never finish.
+    this.once("end", () => this.#idleTimer !== undefined && this.destroy());
     this.#sessionPromise = open(this.#controller.signal);
     this.#sessionPromise.then(
       (session) => this.#attach(session),
@@ -53,6 +55,7 @@ export class SshSocket extends Duplex {
   /** The HTTP agent calls this method when it reuses the socket. */
   ref(): void {
     clearTimeout(this.#idleTimer);
+    this.#idleTimer = undefined;
     if (this.#session !== undefined) setReferenced(this.#session.process, true);
   }
 
