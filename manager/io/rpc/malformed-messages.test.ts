@@ -113,7 +113,8 @@ test.each([
 ])("rejects a join request with an invalid field: %s", async (name, value, why) => {
   const before = single.manager.store.state.count("node");
   const settings = { address: single.address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
-  const question = { token: "w", request: createRequest(generateKey()), [name]: value };
+  const token = single.manager.store.state.cluster().joinTokens.worker;
+  const question = { token, request: createRequest(generateKey()), [name]: value };
   await expect(callOnce(authority.issue, question, settings)).rejects.toThrow(why);
   expect(single.manager.store.state.count("node")).toBe(before);
 });

@@ -18,7 +18,7 @@ export function fillCluster(manager: FakeManager, services: Readonly<Record<stri
     manager.put("network", sample.network(name, name));
     return { networkId: asId<"network">(name), address, aliases: [] };
   });
-  const updateStatus = { state: "paused", startedAt: 0, message: "" } as const;
+  const updateStatus = { state: "paused", startedAt: 0, message: "", failure: { cause: "" } } as const;
   const status = { state: "shutdown", timestamp: sample.at, message: "" } as const;
   for (const [name, Labels] of Object.entries(services)) {
     const TaskTemplate = { ...sample.spec(name).TaskTemplate, Resources: { Limits: { MemoryBytes: 2e8 } } };
