@@ -9,7 +9,7 @@ import { previousCommit, previousSkeind } from "./previous-version.ts";
 
 /*
  * Upgrades a cluster with volumes, backups and a password-protected route from build 0495d65, which does not look for
- * data outside the named volumes, through 0.3. Each test continues from the previous test's state.
+ * data outside the named volumes, through 0.3 and 0.4. Each test continues from the previous test's state.
  */
 
 const lab = new Lab(`${labName.slice(0, 6)}ud`);
@@ -74,13 +74,31 @@ async function fetchStatuses(): Promise<string> {
   return statuses.join(" ");
 }
 
+async function restart(host: string, skeind: string): Promise<void> {
+  await lab.stopAgent(host);
+  process.env["SKEIN_LAB_SKEIND"] = skeind;
+  await lab.start(host).finally(() => delete process.env["SKEIN_LAB_SKEIND"]);
+}
+
+/** The lab forms its cluster with the current CLI, which rejects an old daemon. */
+async function startOldCluster(skeind: string): Promise<void> {
+  const docker = async (host: string, args: string): Promise<string> =>
+    (await run(["docker", ...args.split(" ")], { env: environment(lab.host(host).skeinSocket) })).stdout.trim();
+  await startSmallLab(lab, 1);
+  for (const host of ["w1", "m1"]) {
+    await docker(host, "swarm leave --force");
+    await restart(host, skeind);
+  }
+  const { address } = lab.host("m1");
+  await docker("m1", `swarm init --advertise-addr ${address}`);
+  await docker("w1", `swarm join --token ${await docker("m1", "swarm join-token -q worker")} ${address}:2377`);
+}
+
 async function upgrade(host: string, skeind = `${root}/bin/skeind`): Promise<void> {
   // A backup in `stop` mode can be complete before its task has started again.
   await forEachStack((stack) => exec(stack, "true"));
   const before = await listContainers();
-  await lab.stopAgent(host);
-  process.env["SKEIN_LAB_SKEIND"] = skeind;
-  await lab.start(host).finally(() => delete process.env["SKEIN_LAB_SKEIND"]);
+  await restart(host, skeind);
   await eventually("two ready nodes", async () => {
     const env = environment(lab.host("m1").skeinSocket);
     return (await attempt(["docker", "node", "ls", "--format", "{{.Status}}"], { env })).stdout === "Ready\nReady\n";
@@ -93,8 +111,7 @@ async function upgrade(host: string, skeind = `${root}/bin/skeind`): Promise<voi
 beforeAll(async () => {
   const previous = await previousSkeind("0495d65");
   cli = previous.replace(/skeind$/, "skein");
-  process.env["SKEIN_LAB_SKEIND"] = previous;
-  await startSmallLab(lab, 1).finally(() => delete process.env["SKEIN_LAB_SKEIND"]);
+  await startOldCluster(previous);
   for (const name of ["share", "uploads"]) mkdirSync(`${directory}/${name}`);
   writeFileSync(`${directory}/users`, `alice:${(await run(["openssl", "passwd", "-6", "secret"])).stdout}`);
   await engine("create", "--name", "template", "busybox:latest");
