@@ -152,6 +152,12 @@ async function runUnderLoad(steps: readonly (() => Promise<unknown>)[]): Promise
   expect(await addresses()).toEqual(before);
 }
 
+/** Waits for the next leader, because a write that is forwarded to the dead leader has an unknown outcome. */
+async function killLeader(host: string, survivor: string): Promise<void> {
+  await lab.killAgent(host);
+  await eventually("a new leader", async () => (await leader([survivor])) !== host);
+}
+
 async function scale(replicas: number): Promise<void> {
   await docker("m1", "service", "scale", "--detach", `counter_web=${replicas}`);
   await waitUntilServing(replicas);
@@ -172,7 +178,7 @@ test("keeps the previous version in the lead while only one manager is upgraded,
         .then(waitUntilHealthy)
         .then(() => expectClosed()),
     async () => {
-      await lab.killAgent("m1");
+      await killLeader("m1", "m2");
       await docker("m2", "network", "create", "--driver", "overlay", "kept");
       expect(await leader(["m2"])).toBe("m3");
       await expectClosed(["m2", "m3"]);
@@ -189,7 +195,7 @@ test("migrates when the old leader dies with two managers upgraded, and keeps th
         .then(waitUntilHealthy)
         .then(() => expectClosed()),
     async () => {
-      await lab.killAgent("m3");
+      await killLeader("m3", "m1");
       await docker("m1", "network", "create", "--driver", "overlay", "lost");
       await expectClosed(["m1", "m2"]);
     },
