@@ -14,8 +14,7 @@ export interface DirectoryInfo {
 
 /** What the cluster state records about a directory target on one node. */
 export interface NodeStorage {
-  /** Absent if 0.1 made the backups. */
-  readonly directory?: DirectoryInfo;
+  readonly directory: DirectoryInfo;
   /** The paths of the repositories that the node has stored a backup in. */
   readonly repositories: readonly string[];
 }

@@ -55,8 +55,8 @@ export interface BackupRun
   readonly backupId?: string;
   /** The backup with the ID `backupId`, including its snapshots. This field is cleared when the run ends. */
   readonly backup?: StoredBackup;
-  /** For a restore or recovery: the volumes that it was authorized to replace. Absent if 0.1 queued it. */
-  readonly volumes?: readonly string[];
+  /** The volumes that the run was authorized to replace. Only a restore or recovery has any. */
+  readonly volumes: readonly string[];
   /** For a restore: the dump is loaded into the running primary, and `volumes` is empty. */
   readonly loadsIntoPrimary?: true;
   /** For a recovery: the nodes whose copies of the volumes are marked as abandoned. */
@@ -108,11 +108,8 @@ export interface BackupSchedule {
   readonly slots: Readonly<Record<string, SlotStatus>>;
   /** The retention policy, which is stored in order to detect a change. */
   readonly keep?: string;
-  /**
-   * If set, a backup fails when the container has data outside its volumes. Schedules that 0.1 created
-   * lack this field, so their backups continue and raise an alert instead.
-   */
-  readonly requiresAllData?: true;
+  /** Whether a backup fails when the container has data outside its volumes. Otherwise it raises an alert. */
+  readonly requiresAllData: boolean;
 }
 
 /** `outsideData` and `repositoryWarning` describe the last successful backup. */

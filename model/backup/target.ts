@@ -84,7 +84,9 @@ export function getRepositoryPath(service: string, stack: string | undefined): s
 
 export function withoutCredentials(target: BackupTarget, stacks: readonly string[] | undefined): BackupTarget {
   // The repository paths contain the names of all stacks.
-  const nodes = Object.fromEntries(Object.keys(target.nodes ?? {}).map((id) => [id, { repositories: [] }]));
+  const nodes = Object.fromEntries(
+    Object.keys(target.nodes ?? {}).map((id) => [id, { directory: {}, repositories: [] }]),
+  );
   const isVisible = (path: string): boolean => stacks?.some((stack) => getRepositoryPath("", stack) === path) ?? true;
   const damaged = Object.entries(target.damagedRepositories ?? {}).filter(([path]) => isVisible(path));
   return {

@@ -57,7 +57,7 @@ export interface CertificateAttempt {
   readonly directory: string;
   readonly at: number;
   /** The stack whose share of the rate limits the request used. See `getQuotaOwner`. */
-  readonly owner?: string;
+  readonly owner: string;
 }
 
 export interface OrderBackoff {

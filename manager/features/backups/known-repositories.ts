@@ -32,8 +32,8 @@ export function getStorageByNode(view: View, target: string): StorageByNode {
 /** Returns one ready node for each separate directory that contains the repository. */
 export function listDirectoryNodes(view: View, { target, repository }: RunSubject): readonly NodeId[] {
   const holders = Object.entries(getStorageByNode(view, target))
-    .filter(([, { repositories, directory }]) => repositories.includes(repository) && directory?.id !== undefined)
-    .map(([id, { directory }]) => [directory?.id, asId<"node">(id)] as const)
+    .filter(([, { repositories, directory }]) => repositories.includes(repository) && directory.id !== undefined)
+    .map(([id, { directory }]) => [directory.id, asId<"node">(id)] as const)
     .filter(([, nodeId]) => view.node(nodeId)?.status.state === "ready");
   return [...new Map(holders).values()];
 }
@@ -42,7 +42,7 @@ export function listDirectoryNodes(view: View, { target, repository }: RunSubjec
 export function isLocalDirectory(nodes: StorageByNode, nodeId: string, directory: DirectoryInfo): boolean {
   if (directory.mountPoint === undefined) return true;
   if (directory.isNetwork === true || directory.id === undefined) return false;
-  const others = Object.entries(nodes).flatMap(([id, storage]) => (id === nodeId ? [] : (storage.directory ?? [])));
+  const others = Object.entries(nodes).flatMap(([id, storage]) => (id === nodeId ? [] : storage.directory));
   const mayBeSame = ({ id, mountPoint }: DirectoryInfo): boolean =>
     id === directory.id || (id === undefined && mountPoint !== undefined);
   return others.length > 0 && !others.some(mayBeSame);
@@ -84,7 +84,7 @@ export function getRepositoryExpectation(view: View, run: BackupRun): Repository
   const siblings = [...new Set([...used, ...expected.toReversed()])].slice(0, maxSiblings);
   if (nodes === undefined) return { ...common, siblings };
   const holders = Object.values(nodes).filter(({ repositories }) => repositories.includes(repository));
-  const directoryIds = [...new Set(holders.flatMap(({ directory }) => directory?.id ?? []))];
+  const directoryIds = [...new Set(holders.flatMap(({ directory }) => directory.id ?? []))];
   const mountPoint = allowsLocal
     ? undefined
     : (findExpectedMount(nodes, run.nodeId ?? "") ?? findConventionalMount(url, nodes, known));
@@ -96,7 +96,7 @@ export function getRepositoryExpectation(view: View, run: BackupRun): Repository
  * that backup, it may have been any node that has the repository.
  */
 function isOnOtherDisks(nodes: StorageByNode, run: BackupRun, lastNodeId: NodeId | undefined): boolean {
-  const ownId = nodes[run.nodeId ?? ""]?.directory?.id;
+  const ownId = nodes[run.nodeId ?? ""]?.directory.id;
   const holders = Object.entries(nodes).filter(([id, { repositories }]) =>
     lastNodeId === undefined ? repositories.includes(run.repository) : id === lastNodeId,
   );
@@ -105,7 +105,7 @@ function isOnOtherDisks(nodes: StorageByNode, run: BackupRun, lastNodeId: NodeId
     holders.every(
       ([id, { directory }]) =>
         id !== run.nodeId &&
-        directory?.id !== undefined &&
+        directory.id !== undefined &&
         directory.id !== ownId &&
         isLocalDirectory(nodes, id, directory),
     )
@@ -116,7 +116,7 @@ function isOnOtherDisks(nodes: StorageByNode, run: BackupRun, lastNodeId: NodeId
 function listExpectedRepositories(nodes: StorageByNode, run: BackupRun, known: readonly string[]): readonly string[] {
   const own = nodes[run.nodeId ?? ""];
   const isSameDirectory = (other: NodeStorage): boolean =>
-    other === own || (other.directory?.id !== undefined && other.directory.id === own?.directory?.id);
+    other === own || (other.directory.id !== undefined && other.directory.id === own?.directory.id);
   return known.filter((path) => {
     const holders = Object.values(nodes).filter(({ repositories }) => repositories.includes(path));
     // If the history no longer shows which node has made the backups, it may have been this node.
@@ -128,7 +128,7 @@ function listExpectedRepositories(nodes: StorageByNode, run: BackupRun, known: r
 function findExpectedMount(nodes: StorageByNode, nodeId: string): string | undefined {
   const { directory, repositories = [] } = nodes[nodeId] ?? {};
   if (directory?.mountPoint !== undefined || repositories.length > 0) return directory?.mountPoint;
-  const others = Object.entries(nodes).flatMap(([id, storage]) => (id === nodeId ? [] : (storage.directory ?? [])));
+  const others = Object.entries(nodes).flatMap(([id, storage]) => (id === nodeId ? [] : storage.directory));
   const mounts = others.filter(({ mountPoint }) => mountPoint !== undefined);
   const share = mounts.find(
     ({ id, isNetwork }) =>
@@ -144,7 +144,7 @@ function findExpectedMount(nodes: StorageByNode, nodeId: string): string | undef
 function findConventionalMount(url: string, nodes: StorageByNode, known: readonly string[]): string | undefined {
   const holders = Object.values(nodes).filter(({ repositories }) => repositories.length > 0);
   const hasUsedOnlyMounts =
-    holders.length === 0 ? known.length === 0 : holders.every(({ directory }) => directory?.mountPoint !== undefined);
+    holders.length === 0 ? known.length === 0 : holders.every(({ directory }) => directory.mountPoint !== undefined);
   return hasUsedOnlyMounts ? /^\/(mnt|media|net|nfs)(?=\/|$)/.exec(url)?.[0] : undefined;
 }
 

@@ -10,7 +10,9 @@ export const recordRepositories: StateMigration = (draft) => {
     const runs = goodRuns.filter((run) => draft.backupTarget(run.target) === target);
     if (runs.length === 0 || (target.repositories !== undefined && target.nodes !== undefined)) continue;
     const runsByNode = [...Map.groupBy(runs, ({ nodeId }) => nodeId ?? "")];
-    const nodes = Object.fromEntries(runsByNode.map(([id, own]) => [id, { repositories: listRepositories(own) }]));
+    const nodes = Object.fromEntries(
+      runsByNode.map(([id, own]) => [id, { directory: {}, repositories: listRepositories(own) }]),
+    );
     draft.put("backupTarget", { repositories: listRepositories(runs), nodes, ...target });
   }
 };

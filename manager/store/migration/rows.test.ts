@@ -119,3 +119,17 @@ test("dates an expiring join token to the creation of the cluster", () => {
   const cluster = load("cluster", { meta: { createdAt: 5 }, derivedTokens });
   expect(cluster.derivedTokens.map(({ createdAt }) => createdAt)).toEqual([5, 7, undefined]);
 });
+
+const parts = [{ volume: "data", snapshot: "s" }];
+
+test.each([
+  ["backupRun", { kind: "backup" }, { volumes: [] }],
+  ["backupRun", { kind: "restore", backup: { parts } }, { volumes: ["data"] }],
+  ["backupRun", { kind: "restore", backup: { parts }, volumes: ["wal"] }, { volumes: ["wal"] }],
+  ["backupSchedule", {}, { requiresAllData: false }],
+  ["backupSchedule", { requiresAllData: true }, { requiresAllData: true }],
+  ["backupTarget", { nodes: { n: { repositories: [] } } }, { nodes: { n: { repositories: [], directory: {} } } }],
+  ["certificate", { attempts: [{ at: 1 }, { owner: "a" }] }, { attempts: [{ at: 1, owner: "" }, { owner: "a" }] }],
+])("adds the required fields to a %s with %j", (table, old, fields) => {
+  expect(load(table, old)).toEqual({ ...old, ...fields });
+});

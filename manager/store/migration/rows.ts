@@ -1,5 +1,7 @@
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import { alertMigration } from "./alert.ts";
+import { backupMigration } from "./backup.ts";
+import { certificateMigration } from "./certificate.ts";
 import { clusterMigration } from "./cluster.ts";
 import type { RowMigration } from "./migration.ts";
 import { nameserverMigration } from "./nameservers.ts";
@@ -19,6 +21,8 @@ const migrations: readonly RowMigration[] = [
   volumeMigration,
   stackMigration,
   alertMigration,
+  backupMigration,
+  certificateMigration,
 ];
 
 /** Converts a row of format 1 to today's type. Logs, snapshots and cluster backups all pass through this function. */

@@ -50,6 +50,7 @@ export function addProductionFeatures(manager: FakeManager): void {
     meta,
     target: "offsite",
     due: {},
+    requiresAllData: true,
     slots: { 1: { since: 0, lastGoodAt: sample.at } },
   });
   manager.put("volume", {

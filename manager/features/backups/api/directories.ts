@@ -118,10 +118,10 @@ function listUnreadNodes(
   idsByNode: RepositoryContent["idsByNode"],
 ): readonly NodeId[] {
   const nodes = getStorageByNode(view, target.id);
-  const readIds = [...idsByNode].flatMap(([id, snapshots]) => (snapshots.size > 0 ? [nodes[id]?.directory?.id] : []));
+  const readIds = [...idsByNode].flatMap(([id, snapshots]) => (snapshots.size > 0 ? [nodes[id]?.directory.id] : []));
   return Object.entries(nodes)
     .filter(([, { repositories }]) => repositories.includes(path))
-    .filter(([, { directory }]) => directory?.id === undefined || !readIds.includes(directory.id))
+    .filter(([, { directory }]) => directory.id === undefined || !readIds.includes(directory.id))
     .map(([id]) => asId<"node">(id))
     .filter((id) => !idsByNode.has(id) && view.node(id) !== undefined);
 }

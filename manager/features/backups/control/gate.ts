@@ -18,7 +18,7 @@ export function restoreThroughGate(
   const { Name, Labels } = requireRow(draft, "service", command.id).spec;
   if (command.isDryRun === true || findPreview(draft, Labels) !== undefined) return result;
   const queued = draft.changes().flatMap((change) => (change.table === "backupRun" && change.row) || []);
-  const volumes = queued.flatMap((run) => (run.kind === "restore" && run.volumes) || []);
+  const volumes = queued.flatMap((run) => (run.kind === "restore" ? run.volumes : []));
   passGate(listRestoreLosses(Name, volumes), { command, holder: "none" });
   return result;
 }

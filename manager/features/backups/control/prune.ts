@@ -39,7 +39,7 @@ export function queuePruning(
 ): void {
   if (draft.cluster()?.schedulesSuspendedAt !== undefined) return;
   const nodes = getStorageByNode(draft, target);
-  const getDirectory = (run: NewRun): string | undefined => nodes[run.nodeId ?? ""]?.directory?.id;
+  const getDirectory = (run: NewRun): string | undefined => nodes[run.nodeId ?? ""]?.directory.id;
   const subject = { target, repository, ...(service && { service }), ...(nodeId && { nodeId }) };
   for (const run of planPruneRuns(draft, { ...subject, kind: "prune", slot: 0, isScheduled: true })) {
     // A prune that is already removing snapshots may have selected them with the previous retention policy.

@@ -32,14 +32,13 @@ export const maxHistoryRunsPerReplica = 10;
 const maxHistoryRuns = 1_000;
 
 export type NewRun = RunSubject &
-  Pick<
-    BackupRun,
-    "kind" | "slot" | "isScheduled" | "includesRecent" | "nodeId" | "backup" | "volumes" | "loadsIntoPrimary"
-  >;
+  Pick<BackupRun, "kind" | "slot" | "isScheduled" | "includesRecent" | "nodeId" | "backup" | "loadsIntoPrimary"> &
+  Partial<Pick<BackupRun, "volumes">>;
 
 export function queueRun(draft: Draft, fields: NewRun, context: RunContext): BackupRun {
   const number = [...draft.backupRuns()].reduce((highest, run) => Math.max(highest, run.number), 0) + 1;
   const run: BackupRun = {
+    volumes: [],
     ...fields,
     ...(fields.backup && { backupId: fields.backup.id }),
     id: context.mint().slice(0, 12),

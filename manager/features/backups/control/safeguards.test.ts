@@ -461,13 +461,13 @@ describe("data outside the volumes", () => {
     expect(listProblems(simulation)).toEqual([]);
   });
 
-  test("only warns if an older version has created the service's schedule", () => {
+  test("only warns if the service's schedule does not require all data", () => {
     const simulation = withBackup();
     const id = simulation.backUp();
     simulation.stepUntil(id, "store");
     const draft = createDraft(simulation.state);
     const schedule = assertPresent(draft.backupSchedule(simulation.service.id), "a schedule");
-    draft.put("backupSchedule", omit(schedule, ["requiresAllData"]));
+    draft.put("backupSchedule", { ...schedule, requiresAllData: false });
     advanceBackups(draft, { now: simulation.leader.now, mint: () => asId("id"), leaderId: simulation.leaderId });
     const run = { ...simulation.getRun(id), nodeId: asId<"node">("w1") };
     expect(applyFindings(draft, run, { state: "complete", ...report }).warnings).toHaveLength(1);

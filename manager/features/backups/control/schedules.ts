@@ -127,7 +127,7 @@ function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, con
     due: Object.fromEntries(due),
     slots,
     ...(keep !== undefined && { keep }),
-    ...((stored === undefined || stored.requiresAllData === true) && { requiresAllData: true }),
+    requiresAllData: stored?.requiresAllData ?? true,
   };
 }
 

@@ -146,8 +146,8 @@ export function startRestoreJob(draft: Draft, run: StartedRun, replica: Replica)
     return;
   }
   const { job } = planRestoreJob(draft, { ...replica, kind, backup, nodeId }, run.id);
-  const added = job.volumes.find(({ name }) => run.volumes?.includes(name) === false);
-  if (added !== undefined)
+  const added = job.volumes.find(({ name }) => !run.volumes.includes(name));
+  if (added !== undefined && kind !== "verify")
     throw precondition(
       `the service has mounted volume ${added.name} since the ${kind} was requested: request it again`,
     );

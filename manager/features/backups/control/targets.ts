@@ -112,7 +112,10 @@ export function rememberRepository(draft: Draft, run: BackupRun): void {
   const add = (paths: readonly string[] = []): readonly string[] =>
     [...new Set([...paths, repository])].slice(-maxKnownRepositories);
   const nodes = getStorageByNode(draft, id);
-  const storage = { ...nodes[nodeId], ...(directory && { directory }), repositories: add(nodes[nodeId]?.repositories) };
+  const storage = {
+    directory: directory ?? nodes[nodeId]?.directory ?? {},
+    repositories: add(nodes[nodeId]?.repositories),
+  };
   const entries = Object.entries({ ...nodes, [nodeId]: storage }).slice(-maxRecordedNodes);
   const updated: BackupTarget = {
     ...target,

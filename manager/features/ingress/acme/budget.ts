@@ -162,11 +162,9 @@ export class Budget {
     const permanent = ordered.filter(({ owner }) => owner !== previewsOwner);
     for (const [domain, certificates] of Map.groupBy(permanent, ({ host }) => getRegisteredDomain(host)))
       if (certificates.some(({ owner }) => owner !== certificates[0]?.owner)) this.#sharedDomains.add(domain);
-    // Version 0.1 did not record the owner of an attempt.
-    const currentOwners = new Map(ordered.map(({ host, owner }) => [host, owner]));
     for (const { host, attempts = [] } of rows) {
       for (const attempt of attempts.filter((recorded) => recorded.directory === directory)) {
-        const { kind, at, owner = currentOwners.get(host) ?? "" } = attempt;
+        const { kind, at, owner } = attempt;
         for (const limit of this.#limits) {
           if (!limit.kinds.includes(kind) || at + limit.windowMs <= now || isFromFuture(at, now)) continue;
           const key = getKey(limit, host, owner);

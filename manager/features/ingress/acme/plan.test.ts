@@ -30,7 +30,7 @@ function createIssued(notBefore: number, days = 90): NonNullable<CertificateStat
 }
 
 const createAttempts = (kind: AttemptKind, count: number, at: number): readonly CertificateAttempt[] =>
-  Array.from({ length: count }, () => ({ kind, directory, at }));
+  Array.from({ length: count }, () => ({ kind, directory, at, owner: "" }));
 const createRows = (count: number, prefix: string, fields: Partial<CertificateState> = {}): CertificateState[] =>
   Array.from({ length: count }, (_, index) => createRow(`${prefix}${index}.shop.com`, fields));
 const listOrdered = ({ jobs }: CertificatePlan): readonly string[] =>
@@ -112,11 +112,6 @@ describe("sharing between stacks", () => {
       { host: "big-new.com", failure: { message: expect.stringContaining("stack big"), retryAt: now + 2 * hourMs } },
     ]);
     expect(listOrdered(planAfter(150))).toEqual(["other.com"]);
-  });
-
-  test("counts orders that an older version recorded toward the stack that uses the host", () => {
-    const old = createRows(150, "big-old", { issued: createIssued(now), attempts: createAttempts("order", 1, now) });
-    expect(listOrdered(plan([...old, createRow("big-new.com"), createRow("other.com")]))).toEqual(["other.com"]);
   });
 
   test("keeps the account's last orders for renewals", () => {
