@@ -1,6 +1,6 @@
-import { createHash } from "node:crypto";
-import { mkdir, readdir, readFile, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { createHash, randomUUID } from "node:crypto";
+import { mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
@@ -32,8 +32,14 @@ export class TrackedData {
     await replaceFile(join(directory, fileName), JSON.stringify({ name, labels }));
   }
 
+  /** Renames the directory first, because the volume reporter may be adding metadata files to it. */
   async remove(name: string): Promise<void> {
-    await rm(await this.#getDirectory(name), { recursive: true, force: true });
+    const directory = await this.#getDirectory(name);
+    const trash = join(dirname(directory), "removed");
+    await mkdir(trash, { recursive: true, mode: 0o700 });
+    const removed = join(trash, randomUUID());
+    await ignoreMissingFile(rename(directory, removed));
+    await rm(removed, { recursive: true, force: true });
   }
 
   async find(name: string): Promise<TrackedEntry | undefined> {
