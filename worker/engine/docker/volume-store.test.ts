@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { PassThrough } from "node:stream";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { computeStoreId, DockerVolumeStore } from "./volume-store.ts";
 
@@ -99,4 +99,26 @@ test("recognizes a staging volume by its label, because a user's volume may have
   const volume = { Name: "db.restore-202601011200", Driver: "local", Mountpoint: "/absent" };
   const report = await readReport([volume, { ...volume, Labels: { "skein.staging": "run" } }]);
   expect(report.map(({ isStaging }) => isStaging)).toEqual([undefined, true]);
+});
+
+test("reports the first file in a mounted volume before the next poll", async ({ onTestFinished }) => {
+  const Mountpoint = mkdtempSync(`${tmpdir()}/skein-volumes-`);
+  onTestFinished(() => rmSync(Mountpoint, { recursive: true }));
+  const schedule = setTimeout;
+  // No poll happens during the test.
+  vi.stubGlobal("setTimeout", (run: () => void, ms: number) => (ms < 1_000 ? schedule(run, ms) : undefined));
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const Volumes = [{ Name: "data", Driver: "local", Mountpoint }];
+  const http = {
+    call: async ({ path }) => (path === "/volumes" ? { Volumes } : [{ Mounts: [{ Name: "data" }] }]),
+    open: async () => new PassThrough(),
+  };
+  const store = new DockerVolumeStore(http, async () => ({ directory: "/absent" }));
+  const contents: string[] = [];
+  for await (const [{ content }] of store.watch(new AbortController().signal)) {
+    // The second report follows the start of the watch.
+    if (contents.push(content) === 2) writeFileSync(`${Mountpoint}/file`, "");
+    if (content === "data") break;
+  }
+  expect(contents).toEqual(["mounted", "mounted", "data"]);
 });

@@ -20,6 +20,7 @@ import { recreatedForLabel, stagingLabel } from "../../../model/volume/move-prot
 import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
 import type { EngineInfo, StoredMetadata, VolumeStore } from "../engine.ts";
 import { getDataDirectory, inspectContent, type VolumeLocation } from "../volumes/directory.ts";
+import { FirstWriteWatcher } from "../volumes/first-write.ts";
 import { type HostPathKind, inspectHostPath } from "../volumes/host-path.ts";
 import { readIdentity, saveIdentity, saveRefreshCount } from "../volumes/identity.ts";
 import { listMountPoints } from "../volumes/mount-point.ts";
@@ -40,10 +41,10 @@ interface RunningContainer {
 
 /** Engines drop events during bursts, so the volumes are also listed at this interval. */
 const relistIntervalMs = 5 * 60_000;
-/**
- * The engine emits no event when the first file is written to a volume, so empty volumes are checked at this interval.
- */
+/** Empty volumes are also checked at this interval, because inotify may be unavailable, and reports no mounts. */
 const emptyCheckIntervalMs = 3_000;
+/** Limits the checks if an application keeps creating and deleting a file in an empty volume. */
+const writeDebounceMs = 50;
 
 /**
  * Provides access to Docker Engine's volumes. The files in the volumes are read directly from the host's file system.
@@ -100,6 +101,7 @@ export class DockerVolumeStore implements VolumeStore {
     let mountedVolumeNames: ReadonlySet<string | undefined> | undefined;
     const metadata = new Map<string, VolumeMetadata>();
     const identified = new WeakSet<ListedVolume>();
+    const firstWrites = new FirstWriteWatcher(() => changes.addWrite());
     this.#watchers.add(changes);
     try {
       while (!signal.aborted) {
@@ -129,6 +131,10 @@ export class DockerVolumeStore implements VolumeStore {
             metadata.set(volume.Name, await readReportedMetadata(volume));
           }
         if ([...states.values()].includes("empty")) mountedVolumeNames ??= await this.#listMountedVolumes();
+        const usedVolumes = inspected.filter(
+          (each) => states.get(each) === "empty" && mountedVolumeNames?.has(each.Name),
+        );
+        firstWrites.update(usedVolumes.flatMap((volume) => getDataDirectory(toLocation(volume)) ?? []));
         yield listedVolumes.flatMap((volume) => {
           const state = states.get(volume) ?? "data";
           if (state === "lost") return [];
@@ -145,6 +151,7 @@ export class DockerVolumeStore implements VolumeStore {
         await changes.wait(delayMs, { forContainers: isWatchingFiles });
       }
     } finally {
+      firstWrites.update([]);
       this.#watchers.delete(changes);
       stream.destroy();
     }
@@ -292,6 +299,7 @@ class VolumeEvents {
   listedNames: ReadonlySet<string> = new Set();
   #volumes = new Set<string>();
   #hasContainerEvents = false;
+  #hasWrites = false;
   #failure: EngineError | undefined;
   #onEvent: () => void = () => undefined;
 
@@ -312,12 +320,19 @@ class VolumeEvents {
     const changed = { volumes: this.#volumes, containers: this.#hasContainerEvents };
     this.#volumes = new Set();
     this.#hasContainerEvents = false;
+    this.#hasWrites = false;
     return changed;
   }
 
   /** Records a change to a volume for which the engine sends no event. */
   addVolume(name: string): void {
     this.#volumes.add(name);
+    this.#onEvent();
+  }
+
+  /** Records that an empty volume may have files now. */
+  addWrite(): void {
+    this.#hasWrites = true;
     this.#onEvent();
   }
 
@@ -329,8 +344,10 @@ class VolumeEvents {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, ms);
     let debounceTimer: NodeJS.Timeout | undefined;
+    let writeTimer: NodeJS.Timeout | undefined;
     this.#onEvent = () => {
       if (this.#failure !== undefined || this.#volumes.size > 0) resolve();
+      else if (this.#hasWrites) writeTimer ??= setTimeout(resolve, writeDebounceMs);
       else if (this.#hasContainerEvents && forContainers) debounceTimer ??= setTimeout(resolve, ms / 12);
     };
     this.#onEvent();
@@ -338,6 +355,7 @@ class VolumeEvents {
     this.#onEvent = () => undefined;
     clearTimeout(timer);
     clearTimeout(debounceTimer);
+    clearTimeout(writeTimer);
   }
 
   async #read(stream: AsyncIterable<Buffer>): Promise<void> {
