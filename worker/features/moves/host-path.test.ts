@@ -7,6 +7,7 @@ import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { VolumeInstaller } from "../../io/volumes/installer/installer.ts";
+import { removeVolume } from "./remove-volume.ts";
 import { revertVolumes } from "./revert-volumes.ts";
 import { MoveTarget, type TargetHost } from "./target.ts";
 
@@ -51,6 +52,16 @@ function fill(): void {
 test.each(["/srv/db", "/srv/my_db.1/größe x", "data"])("finds the data %s from the name of its kept volume", (name) => {
   expect(getKeptVolumeName(name, "op")).toMatch(/^[a-z][\w.-]+$/);
   expect(getRestoredVolume(getKeptVolumeName(name, "op"))).toBe(name);
+});
+
+test("removes the record of a host path only after the user has deleted its files", async () => {
+  fill();
+  await host.engine.createVolume(path, {});
+  const remove = () => removeVolume(host.engine, { name: path, decidedAt: 0, nodeId: "w1", force: true });
+  expect(await remove()).toEqual([expect.stringContaining("never deletes the files")]);
+  expect(await host.engine.volume(path)).toBeDefined();
+  fs.rmSync(`${path}/file`);
+  expect([await remove(), await host.engine.volume(path)]).toEqual([[], undefined]);
 });
 
 describe.runIf(hasMountNamespaces)("a move to a host path", () => {

@@ -1,7 +1,9 @@
 import type { RemovalRequest } from "../../../model/parse/volume-removal.ts";
+import { isHostPath } from "../../../model/volume/data-mount.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import { hasExpectedIds } from "../../../model/volume/volume-ids.ts";
 import type { Engine, VolumeUser } from "../../engine/engine.ts";
+import { inspectHostPath, listFilledPaths } from "../../engine/volumes/host-path.ts";
 import { isMounted } from "../../engine/volumes/mount-point.ts";
 import { isTaskOfPreviousNode } from "../../io/volumes/manager.ts";
 import { isStoppedTask, removeWithContainers } from "../../io/volumes/transfer/install.ts";
@@ -16,6 +18,11 @@ export async function removeVolume(engine: Engine, request: RemovalRequest): Pro
     return ['the copy has just been replaced or selected: check "skein volume ls", and retry'];
   if (volume.driver !== "local")
     return [`the plugin ${volume.driver} stores its data, possibly for all nodes: use the plugin's tools`];
+  // Without its record, the files of an old copy would look like current data.
+  if (isHostPath(name) && (await isFilled(name)))
+    return [
+      "Skein never deletes the files of a host path: delete them on that node, and then retry to remove the record",
+    ];
   const users = volume.users.filter((user) => !isStoppedTask(user));
   const isOrphan = (user: VolumeUser): boolean =>
     isTaskOfPreviousNode(user, request.nodeId) || (stagingLabel in user.labels && stagingLabel in volume.labels);
@@ -28,4 +35,8 @@ export async function removeVolume(engine: Engine, request: RemovalRequest): Pro
   if (await isMounted(volume.directory)) return [`${volume.directory} is a mount point: unmount it first`];
   if (!request.isDryRun) await removeWithContainers(engine, name, volume);
   return [];
+}
+
+async function isFilled(path: string): Promise<boolean> {
+  return (await inspectHostPath(path)) === "file" || (await listFilledPaths([path])).length > 0;
 }
