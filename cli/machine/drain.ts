@@ -77,7 +77,8 @@ export async function waitUntilDrained(
 /** A move still needs its source after the task has stopped: for the last copy pass, and in case the data must return. */
 async function describeMoves(cluster: NodeApi, node: Node): Promise<string | undefined> {
   for (const { ID, Spec } of await listServices(cluster)) {
-    if (Spec.TaskTemplate?.ContainerSpec?.Mounts?.some(({ Type }) => Type === "volume") !== true) continue;
+    // The spec does not show the anonymous volumes of the image.
+    if (Spec.Mode?.Replicated === undefined) continue;
     const move = await cluster.get<ServiceMove>(`/skein/v1/services/${ID}/move`).catch((error: unknown) => {
       if (error instanceof ApiError && error.status === 404) return undefined;
       throw error;

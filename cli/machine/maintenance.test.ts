@@ -253,7 +253,7 @@ describe("reboot", () => {
 
   test("does not reboot a node whose task has stopped until the move of its volumes has ended", async () => {
     const fleet = new FakeFleet("m1 w1 w2");
-    const Spec = { Name: "db", TaskTemplate: { ContainerSpec: { Mounts: [{ Type: "volume" }] } } };
+    const Spec = { Name: "db", Mode: { Replicated: { Replicas: 1 } } };
     let move: object = { From: "w1", To: "w2", State: "switching" };
     fleet.respond = (route) =>
       route === "GET /services" ? [{ ID: "s", Spec }] : route === "GET /skein/v1/services/s/move" ? move : undefined;
