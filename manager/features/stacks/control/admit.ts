@@ -30,6 +30,7 @@ import { type CheckResult, checkProposal, type Proposal } from "./check.ts";
 import { type PlanContents, PlanRecorder } from "./record.ts";
 import type { Actor } from "./request.ts";
 import { forgetStack, listUnusedObjects, putRevision, removeObjects, trimHistory } from "./retention.ts";
+import { retryFailedTasks } from "./retry.ts";
 
 interface Admission {
   readonly response: StackDeployResponse;
@@ -87,6 +88,7 @@ function* storeCandidate(draft: Draft, candidate: Candidate, actor: Actor): Paus
   const unstoredSpecs = yield* storePart(draft, candidate, actor);
   if (unstoredSpecs !== undefined) return { response, isPartial: true, unstoredSpecs };
   mergeDraft(draft, checked.objects);
+  if (proposal.isAutomatic !== true) retryFailedTasks(draft, stack, actor.context.now);
   return { response: storeRevision(draft, candidate, actor) };
 }
 
@@ -143,6 +145,7 @@ function* applyAtOnce(
 ): Pausable<StackDeployResponse> {
   mergeDraft(draft, checked.objects);
   mergeDraft(draft, checked.outcome);
+  retryFailedTasks(draft, proposal.id, actor.context.now);
   if (listServices(draft, proposal.id).length === 0) forgetStack(draft, proposal.id);
   const { removed, warnings } = yield* removeObjects(
     draft,
