@@ -13,8 +13,10 @@ test.each([
     return buildUsedVolumes(scenario.world.state, "w1");
   };
   run(`nodes w1; availability m1 drain; store w1; holds w1; create db volume=${source}:/data; work`);
-  expect(run(`holds w1 ${name} unrelated; scale db 0; work`)).toEqual({
-    usedVolumes: [{ name, service: "db", isNeeded: true }],
+  expect(
+    run(`holds w1 ${name} unrelated; create cron volume=${name}:/files; work; scale cron 0; scale db 0; work`),
+  ).toEqual({
+    usedVolumes: [{ name, services: ["cron", "db"], isNeeded: true }],
   });
-  expect(run("rm db; work")).toEqual({});
+  expect(run("rm db; rm cron; work")).toEqual({});
 });

@@ -8,6 +8,9 @@ import type { UsedVolume } from "../../model/volume/used-volume.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { RowChange } from "./feature-assignments.ts";
 
+/** Keeps the assignment small if very many services share a volume. */
+const maxNamedServices = 20;
+
 /** Lists the node's data that a service names or a replica owns, even if the service has no tasks. */
 export function buildUsedVolumes(view: IndexedView, nodeId: NodeId): { readonly usedVolumes?: readonly UsedVolume[] } {
   const owned = Map.groupBy(
@@ -20,13 +23,13 @@ export function buildUsedVolumes(view: IndexedView, nodeId: NodeId): { readonly 
     const mounts = owned.get(copy.name) ?? [];
     const owners = mounts.flatMap(({ serviceId }) => view.service(serviceId) ?? []);
     const users = [...view.servicesMounting(copy.name), ...owners].filter(({ removedAt }) => removedAt === undefined);
-    const [service] = users.map(({ spec }) => spec.Name).sort();
-    if (service === undefined || isDeletedCopy(copy)) return [];
+    const services = [...new Set(users.map(({ spec }) => spec.Name))].sort().slice(0, maxNamedServices);
+    if (services.length === 0 || isDeletedCopy(copy)) return [];
     const isSpare = mounts.some(
       (mount) => mount.kind === "anonymous" && (copy.content !== "data" || "releasedAt" in mount),
     );
     const isFollowed = users.some(({ spec }) => !isGlobal(spec) && spec.Labels[volumeAffinityLabel] !== "off");
-    return [{ name: copy.name, service, isNeeded: mayHoldLocalData(copy) && isFollowed && !isSpare }];
+    return [{ name: copy.name, services, isNeeded: mayHoldLocalData(copy) && isFollowed && !isSpare }];
   });
   return usedVolumes.length === 0 ? {} : { usedVolumes: usedVolumes.sort((a, b) => (a.name < b.name ? -1 : 1)) };
 }

@@ -42,7 +42,9 @@ export function createManagerLeaveError(manager: Manager | undefined): SkeinErro
 export function rejectLeaveWithData(volumes: readonly UsedVolume[]): void {
   const needed = volumes.filter(({ isNeeded }) => isNeeded);
   if (needed.length === 0) return;
-  const names = needed.slice(0, 10).map(({ name, service }) => `${name} (service ${service})`);
+  const names = needed
+    .slice(0, 10)
+    .map(({ name, services }) => `${name} (${services.map((service) => `service ${service}`).join(", ")})`);
   throw unavailableError(
     `This node stores the data of ${names.join(", ")}${needed.length > names.length ? " and more" : ""}. ` +
       "Move the data first with `skein service move`, or use `--force` to let the tasks wait until this host rejoins.",

@@ -55,7 +55,8 @@ test.each([
 });
 
 test("spares the volumes that a service names", async () => {
-  endpoint.node.usedVolumes = () => ["precious", `${unused}`].map((name) => ({ name, service: "db", isNeeded: false }));
+  endpoint.node.usedVolumes = () =>
+    ["precious", `${unused}`].map((name) => ({ name, services: ["db"], isNeeded: false }));
   expect(await prune("/v1.50", { all: ["true"] })).toMatchObject({ value: { VolumesDeleted: [labelled] } });
 });
 

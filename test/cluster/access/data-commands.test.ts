@@ -103,7 +103,7 @@ describe.runIf(hasMountNamespaces)("permissions for data commands", () => {
     await cli("admin", "service start -d shop_db");
     await world.untilRunningOn("shop_db", "w1");
     const rejection = await world.node("w1").request("POST", "/swarm/leave");
-    expect(rejection.body.message).toMatch(/stores the data of .*shop_db_data \(service (hidden|shop_db)\)/);
+    expect(rejection.body.message).toMatch(/stores the data of .*shop_db_data \(service .*shop_db\)/);
     await world.node("w1").request("POST", "/swarm/leave?force=1");
     await until("the down node", async () => (await world.request("GET", "/nodes/w1")).body.Status.State === "down");
     for (const name of Object.keys(callers))
