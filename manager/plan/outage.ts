@@ -4,6 +4,7 @@ import { addToCount } from "../../base/collections.ts";
 import { asId, type Id, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import type { View } from "../../model/cluster/view.ts";
+import { volumeId } from "../../model/cluster/volume.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
@@ -14,7 +15,7 @@ import { isAssigned, isAvailable, isLive, type Task } from "../../model/task/tas
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { createDraft, type Draft } from "../store/draft.ts";
 import type { IndexedView } from "../store/reads.ts";
-import { pinsReplicas } from "../volume/replicas.ts";
+import { listHoldingMounts, pinsReplicas } from "../volume/replicas.ts";
 import { chooseMoveTarget } from "./drain-moves.ts";
 import { findFaultyRows } from "./fault/faulty-rows.ts";
 import { plan } from "./plan.ts";
@@ -67,8 +68,12 @@ export function simulateOutage(
       return { ...outage, reasons: [`the drain would wait, because ${shortage}`] };
     if (cause === "drain" && movesVolumesOnDrain(spec) && pinsReplicas(view, service)) {
       for (const { slot } of tasks) {
+        const file = listHoldingMounts(view, service, slot, nodeId).find(
+          ({ name }) => view.volume(volumeId(nodeId, name))?.isFile,
+        );
         const target = chooseMoveTarget(view, service, { slot, from: nodeId });
-        if ("error" in target) reasons.add(target.error);
+        if (file !== undefined) reasons.add(`a move cannot copy the single file ${file.name}; mount its directory`);
+        else if ("error" in target) reasons.add(target.error);
         else addToCount(outage.moves, target.nodeId, 1);
       }
       return { ...outage, reasons: [...reasons] };

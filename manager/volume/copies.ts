@@ -27,7 +27,9 @@ import {
   hasDataMounts,
   isHostPath,
   isKeptTarget,
+  isWithin,
   keepsAnonymousVolumes,
+  listReadPaths,
   listTaskMounts,
   listTaskSources,
   type MountingTask,
@@ -86,7 +88,11 @@ function listMountedSources(task: MountingTask): readonly string[] {
 function mountsCopy(view: View, task: Task, copy: Volume): boolean {
   if (task.nodeId !== copy.nodeId) return false;
   const node = getTemplateNode(copy.nodeId, view.node(copy.nodeId), copy.hostname);
-  return listMountedSources(task).some((source) => expandVolumeName(source, task, node) === copy.name);
+  const expand = (source: string): string => expandVolumeName(source, task, node) ?? "";
+  return (
+    listMountedSources(task).some((source) => expand(source) === copy.name) ||
+    listReadPaths(task.spec).some((source) => isWithin(expand(source), copy.name))
+  );
 }
 
 /** Returns the assigned, non-terminated tasks that mount this copy of a volume. */

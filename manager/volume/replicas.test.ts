@@ -1,10 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { isLive } from "../../model/task/task.ts";
 import { getAnonymousVolumeName } from "../../model/volume/anonymous-name.ts";
+import { listHiddenDirectories } from "../control/gate/anonymous-volumes.ts";
 import { getLocalRestart } from "../features/restarts/rule.ts";
+import { simulateOutage } from "../plan/outage.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import { apply } from "../store/state.ts";
+import { findSharingProblem } from "./sharing-services.ts";
+import { listSidecarTasks } from "./sidecars.ts";
 
 /** A cluster of the workers w1 and w2, whose first task runs on w1. */
 function start(options: string) {
@@ -126,12 +130,76 @@ describe("host paths", () => {
     expect(newest()).toMatchObject({ nodeId: "w1", status: { state: "pending" } });
   });
 
+  test("are not predicted to move in a drain if one of them is a single file", () => {
+    const { run, state, world } = start("volume=/srv/db:/data volume=/srv/acme.json:/acme.json skein.volume-move=on");
+    run("holds w1 /srv/db /srv/acme.json");
+    const predict = () => simulateOutage(state, "w1", { now: world.now, features: [] }, "drain")[0];
+    expect([...predict().moves]).toEqual([["w2", 1]]);
+    const row = { ...state.volume("w1//srv/acme.json"), isFile: true };
+    apply(state, { index: state.index + 1, nowMs: world.now, changes: [{ table: "volume", id: row.id, row }] });
+    expect(predict()).toMatchObject({ moves: new Map(), reasons: [expect.stringContaining("single file")] });
+  });
+
   test("attract a new service, unless its constraints select another node", () => {
     const { run, newest } = kinds["host-path"]();
     run("create cron volume=/srv/db/:/files");
     expect(newest().nodeId).toBe("w1");
     run("create other volume=/srv/db:/data constraint=node.id==w2");
     expect(newest()).toMatchObject({ nodeId: "w2", status: { state: "assigned" } });
+  });
+});
+
+describe("a service that reads another service's host path", () => {
+  const inStack = "label=com.docker.stack.namespace=shop";
+
+  test.each(["/srv/db", "/srv/db/uploads"])("runs next to the data in %s, and waits for its node", (path) => {
+    const { run, newest, state } = kinds["host-path"](inStack);
+    run(`create web volume=${path}:/www:ro ${inStack}; work`);
+    expect(newest()).toMatchObject({ serviceName: "web", nodeId: "w1" });
+    run("kill w1; wait 600000");
+    const task = [...state.tasksOfService(state.serviceByName("web").id)].at(-1);
+    expect(task).toMatchObject({ nodeId: "w1", status: { state: "pending" } });
+    expect(task.status.error).toContain("reads a host path of another service, whose data is on w1, which is down");
+  });
+
+  test.each([
+    "volume=/srv/db/app:/www:ro",
+    "volume=/srv/db:/www:ro constraint=node.id==w2",
+    "volume=/srv/db:/www:ro skein.volume-affinity=off",
+  ])("runs on another node with %s", (options) => {
+    const { run, newest } = kinds["host-path"](inStack);
+    run(`create web ${options}`);
+    expect(newest()).toMatchObject({ serviceName: "web", nodeId: "w2" });
+  });
+
+  test("attracts a writer that is created later", () => {
+    const { run, newest } = start("volume=/srv/files:/www:ro");
+    run("create app volume=/srv/files:/data");
+    expect(newest()).toMatchObject({ serviceName: "app", nodeId: "w1" });
+  });
+
+  test("is a sidecar, which a move or a restore stops", () => {
+    const { run, state } = kinds["host-path"](inStack);
+    run(`create web volume=/srv/db/uploads:/www:ro constraint=node.id==w1 ${inStack}; work`);
+    const db = state.serviceByName("db");
+    expect(listSidecarTasks(state, db, "w1", ["/srv/db"])).toMatchObject([{ serviceName: "web" }]);
+    expect(findSharingProblem(state, db, { volumes: ["/srv/db"], from: "w1", to: "w2" })).toContain("exclude w2");
+  });
+});
+
+describe.each(Object.entries(kinds))("a new mount inside data of the kind %s", (_, create) => {
+  test.each([
+    [{ Source: "uploads", Target: "/data/uploads" }, 1],
+    [{ Source: "uploads", Target: "/data/uploads", ReadOnly: true }, 0],
+    [{ Source: "uploads", Target: "/data/cache" }, 0],
+    [{ Source: "uploads", Target: "/database" }, 0],
+  ])("%o counts as %i loss", (mount, count) => {
+    const { state } = create();
+    const before = state.serviceByName("db");
+    const after = structuredClone(before);
+    const { ContainerSpec } = after.spec.TaskTemplate;
+    ContainerSpec.Mounts = [...(ContainerSpec.Mounts ?? []), { Type: "volume", ...mount }];
+    expect(listHiddenDirectories({ before: state, changed: [{ name: "db", before, after }] })).toHaveLength(count);
   });
 });
 
@@ -218,6 +286,16 @@ describe("a second server on a database's files", () => {
   test("is refused for another stack on the same host path", () => {
     const inStack = (name: string) => `image=redis:7 volume=/srv/redis:/data label=com.docker.stack.namespace=${name}`;
     expect(start(inStack("a")).run(`create b_db ${inStack("b")}`)).toContain("would start a second server");
+  });
+
+  test.each([
+    ["image=gitea:2 volume=/srv/git:/data", true],
+    ["image=gitea:2 volume=/srv/git:/data skein.volume-sharing=on", false],
+    ["image=indexer:1 volume=/srv/git:/data", false],
+  ])("of any application is refused for another stack with %s: %s", (options, isRefused) => {
+    const { run } = start("image=gitea:1 volume=/srv/git:/data label=com.docker.stack.namespace=a");
+    const output = run(`create b_git ${options} label=com.docker.stack.namespace=b`);
+    expect(output.includes("would start a second server")).toBe(isRefused);
   });
 
   test.each([`${postgres} max=1`, postgres.replace("data:", "data-{{.Task.Slot}}:")])(

@@ -10,6 +10,7 @@ import { attractsTasks, isChosenCopy } from "../../model/volume/copy-state.ts";
 import type { DataMount } from "../../model/volume/data-mount.ts";
 import { isDatabaseDirectory } from "../../model/volume/database.ts";
 import { expandMounts, followsVolumes, getSlotTask, getTemplateNode } from "./copies.ts";
+import { findReadDataNode } from "./readers.ts";
 
 /* Answers which data a replica has, and whether that data holds the replica on its node. */
 
@@ -74,7 +75,11 @@ export function hasData(view: View, service: Service): boolean {
 
 /** Returns the reason why the service cannot be rebalanced now, or undefined if it can. */
 export function findRebalanceBlocker(view: View, service: Service): string | undefined {
-  if (service.spec.Mode.Replicated !== undefined && pinsReplicas(view, service))
+  const { Mode, TaskTemplate } = getServingService(service).spec;
+  if (
+    Mode.Replicated !== undefined &&
+    (pinsReplicas(view, service) || findReadDataNode(view, service, TaskTemplate) !== undefined)
+  )
     return "has local volume data on its nodes (skein.volume-affinity)";
   return getRebalanceBlockedReason(service);
 }

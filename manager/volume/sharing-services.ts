@@ -8,6 +8,7 @@ import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import type { ActiveMove } from "../../model/volume/move.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { followsVolumes } from "./copies.ts";
+import { listSidecarTasks } from "./sidecars.ts";
 import { getSlotVolumes, listVolumeSlots, locateSlotData } from "./slot-data.ts";
 
 /* A service that shares a moved volume follows that volume, so it must be able to run on the target too. */
@@ -20,9 +21,14 @@ interface SharingSlot {
 }
 
 /** Returns the slots of other services that keep their data in a moved volume, whether or not they are running. */
-export function listSharingSlots(view: View, { id }: Service, { volumes, from }: MovePlan): readonly SharingSlot[] {
-  return [...new Set(volumes.flatMap((name) => [...view.servicesMounting(name)]))]
-    .filter((service) => service.id !== id && service.removedAt === undefined && followsVolumes(service))
+export function listSharingSlots(view: View, moved: Service, { volumes, from }: MovePlan): readonly SharingSlot[] {
+  // The index lacks the services that only read a host path.
+  const sidecars = listSidecarTasks(view, moved, from, volumes).flatMap(
+    ({ serviceId }) => view.service(serviceId) ?? [],
+  );
+  const users = [...volumes.flatMap((name) => [...view.servicesMounting(name)]), ...sidecars];
+  return [...new Map(users.map((service) => [service.id, service])).values()]
+    .filter((service) => service.id !== moved.id && service.removedAt === undefined && followsVolumes(service))
     .flatMap((service) => listVolumeSlots(view, service).map((slot) => ({ service, slot })))
     .filter(({ service, slot }) => locateSlotData(view, service, slot) === from);
 }

@@ -5,6 +5,7 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import { getNodeVolumeSources, keepsVolumes, volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
+import { isDataShareable, volumeSharingLabel } from "../../model/labels/volume-sharing.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
 import { isDataBindMount } from "../../model/service/mount-kind.ts";
 import { isJob, type Service } from "../../model/service/service.ts";
@@ -13,7 +14,7 @@ import { isSame } from "../../model/service/spec-equality.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { getImageName, getPostgresDirectory, isDatabaseDirectory } from "../../model/volume/database.ts";
 import { formatVolumeName } from "../../model/volume/display-name.ts";
-import { sampleVolumeUsers, type VolumeRole } from "../../model/volume/roles.ts";
+import { sampleVolumeUsers, type VolumeRole, volumeRoleKey } from "../../model/volume/roles.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { getMountPath, WriterIndex } from "./writer-index.ts";
 
@@ -59,17 +60,18 @@ function rejectFirstSuccessor(view: View, added: readonly ServiceSpec[], old: Se
   }
 }
 
-/** Like `rejectServerOfOtherStack` for each spec, but reads the databases of each volume only once. */
+/** Like `rejectServerOfOtherStack` for each spec, but reads the writers of each volume only once. */
 function* rejectServersOfOtherStacks(view: View, added: readonly ServiceSpec[]): Pausable<void> {
-  const [index, indexedSources] = [new WriterIndex<Service>(), new Set<string>()];
+  const [index, indexedKeys] = [new WriterIndex<Service>(), new Set<string>()];
   const stacks = new Set(added.map(({ Labels }) => Labels[stackLabel]));
   for (const spec of added) {
     yield;
     const mounts = listWrittenMounts(spec);
-    for (const { Source = "" } of mounts.filter((mount) => isDatabaseDirectory(spec, mount))) {
-      if (indexedSources.has(Source)) continue;
-      indexedSources.add(Source);
-      for (const old of view.volumeUsers("database", Source)) {
+    for (const mount of mounts.filter((each) => isExclusiveToStack(spec, each))) {
+      const [role, source] = [getWriterRole(spec, mount), mount.Source ?? ""];
+      if (indexedKeys.has(volumeRoleKey(role, source))) continue;
+      indexedKeys.add(volumeRoleKey(role, source));
+      for (const old of view.volumeUsers(role, source)) {
         if ([...stacks].every((stack) => stack === old.spec.Labels[stackLabel])) continue;
         const other = getServingService(old).spec;
         index.add(old, [getKinds(other).both], listWrittenMounts(other));
@@ -97,30 +99,42 @@ function getKinds(spec: ServiceSpec): Readonly<Record<"image" | "command" | "bot
  */
 export function rejectSecondDatabaseServer(view: View, spec: ServiceSpec): void {
   rejectServerOfOtherStack(view, spec);
-  const [first] = listSameServers(view, spec);
+  const first = listSameServers(view, spec).find(({ mount }) => isDatabaseDirectory(spec, mount));
   if (first !== undefined) throw createRenameError(spec, first.old, first.mount);
 }
 
-/** Catches a renamed stack with an external volume. The caller may not have access to the other stack. */
+/** Catches a renamed or copied stack with a host path or an external volume. The caller may not have access to the other stack. */
 function rejectServerOfOtherStack(view: View, spec: ServiceSpec): void {
   const found = listSameServers(view, spec).find(({ old }) => old.spec.Labels[stackLabel] !== spec.Labels[stackLabel]);
   if (found === undefined) return;
+  if (!isDatabaseDirectory(spec, found.mount))
+    throw precondition(
+      `service ${spec.Name} would start a second server on the files in ${found.mount.Source}, to which another stack's service with the same image and command writes: use another path, or first remove that service, which "skein volume ls" lists; if both may write to the files, set the label ${volumeSharingLabel}=on`,
+    );
   throw precondition(
     `service ${spec.Name} would start a second server on the files in volume ${found.mount.Source}, which can destroy the data: use another volume, or first remove the service outside this stack that "skein volume ls" lists (the volume is kept)`,
   );
 }
 
-/** Returns the services that run the same database server on the same files as this new service of a stack. */
+/** An external volume is shared on purpose. A host path is also shared when a user deploys one file under two names. */
+function isExclusiveToStack(spec: ServiceSpec, mount: Mount): boolean {
+  return isDatabaseDirectory(spec, mount) || (mount.Type === "bind" && !isDataShareable(spec));
+}
+
+function getWriterRole(spec: ServiceSpec, mount: Mount): VolumeRole {
+  return isDatabaseDirectory(spec, mount) ? "database" : "writer";
+}
+
+/** Returns the services that run the same server on the same files as this new service of a stack. */
 function listSameServers(view: View, spec: ServiceSpec): readonly { readonly old: Service; readonly mount: Mount }[] {
   if (!(stackLabel in spec.Labels) || switchLabel in spec.Labels || view.serviceByName(spec.Name)) return [];
   return listWrittenMounts(spec)
-    .filter((mount) => isDatabaseDirectory(spec, mount))
-    .flatMap((mount) => view.volumeUsers("database", mount.Source ?? "").map((old) => ({ old, mount })))
-    .filter(({ old }) => {
+    .filter((mount) => isExclusiveToStack(spec, mount))
+    .flatMap((mount) => view.volumeUsers(getWriterRole(spec, mount), mount.Source ?? "").map((old) => ({ old, mount })))
+    .filter(({ old, mount }) => {
       const other = getServingService(old).spec;
-      return (
-        hasSameImage(spec, other) && hasSameCommand(spec, other) && findRenamedMount(view, spec, old) !== undefined
-      );
+      const isSameServer = hasSameImage(spec, other) && hasSameCommand(spec, other) && isExclusiveToStack(other, mount);
+      return isSameServer && findRenamedMount(view, spec, old) !== undefined;
     });
 }
 
@@ -234,7 +248,9 @@ export function describeRenamedVolumes(view: View, spec: ServiceSpec, service: S
  * is reported only if it already has data, and exactly one service has been writing to it.
  */
 function describeOtherWriters(view: View, spec: ServiceSpec): readonly string[] {
-  const groups = Map.groupBy(listWrittenMounts(spec), ({ Source = "" }) => Source);
+  // Services share other host paths all the time.
+  const written = listWrittenMounts(spec).filter((mount) => mount.Type !== "bind" || isDatabaseDirectory(spec, mount));
+  const groups = Map.groupBy(written, ({ Source = "" }) => Source);
   return [...groups].flatMap(([Source, mounts]) => {
     const sample = (role: VolumeRole): readonly ServiceSpec[] =>
       sampleVolumeUsers(view, role, Source)

@@ -49,6 +49,13 @@ function toDataMount(mount: Mount): DataMount | undefined {
   return isData ? { kind: "host-path", name: normalizePath(Source), target } : undefined;
 }
 
+/** Returns the host paths that the spec only reads. Such a path is data if another service writes to it. */
+export function listReadPaths({ ContainerSpec }: TaskSpec): readonly string[] {
+  return (ContainerSpec.Mounts ?? [])
+    .filter((mount) => mount.Type === "bind" && classifyMount(mount) === "read-only")
+    .flatMap(({ Source = "" }) => (isHostPath(Source) ? normalizePath(Source) : []));
+}
+
 /** Returns the task's data mounts of all kinds. A name may be a template. */
 export function listTaskMounts({ spec, serviceLabels, anonymousVolumes = [] }: MountingTask): readonly DataMount[] {
   return [...listSpecMounts(spec, serviceLabels), ...anonymousVolumes];
@@ -73,6 +80,11 @@ export function isKeptTarget(target: string, { ContainerSpec }: TaskSpec, Labels
   const mount = ContainerSpec.Mounts?.find(({ Target = "" }) => normalizePath(Target) === target);
   if (mount !== undefined && classifyMount(mount) !== "anonymous") return false;
   return !isScratchPath(target) && omitIgnoredData([{ path: target }], { Labels }).length > 0;
+}
+
+/** Whether the path is the directory, or is inside it. Both must be normalized. */
+export function isWithin(path: string, directory: string): boolean {
+  return `${path}/`.startsWith(`${directory}/`);
 }
 
 export function normalizePath(path: string): string {

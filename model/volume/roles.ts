@@ -3,7 +3,7 @@ import { getStandbyPolicy } from "../labels/features/standby.ts";
 import { getNodeVolumeSources } from "../labels/volume-affinity.ts";
 import { isDataBindMount } from "../service/mount-kind.ts";
 import { isJob, type Service } from "../service/service.ts";
-import type { Mount, ServiceSpec } from "../service/spec.ts";
+import type { ServiceSpec } from "../service/spec.ts";
 import { isDatabaseDirectory } from "./database.ts";
 
 /** A "writer" keeps running with a writable mount. A "database" is a writer whose mount is a data directory. */
@@ -13,12 +13,7 @@ export function volumeRoleKey(role: VolumeRole, source: string): string {
   return `${role}/${source}`;
 }
 
-/** Services share other host paths all the time, such as a directory for logs. */
-function isDatabaseHostPath(spec: ServiceSpec, mount: Mount): boolean {
-  return isDataBindMount(mount) && isDatabaseDirectory(spec, mount);
-}
-
-/** Returns the index keys for the service's roles on its local volumes, and on the host path of its database. */
+/** Returns the index keys for the service's roles on its local volumes, and on the host paths that it writes to. */
 export function listVolumeRoleKeys(spec: ServiceSpec): readonly string[] {
   if (spec.TaskTemplate.ContainerSpec.Mounts === undefined) return [];
   const sources = new Set(getNodeVolumeSources(spec.TaskTemplate));
@@ -26,7 +21,7 @@ export function listVolumeRoleKeys(spec: ServiceSpec): readonly string[] {
   if (isJob(spec) || spec.Mode.Replicated?.Replicas === 0) return keys;
   for (const mount of spec.TaskTemplate.ContainerSpec.Mounts ?? []) {
     const { Source = "", ReadOnly } = mount;
-    if (ReadOnly === true || !(sources.has(Source) || isDatabaseHostPath(spec, mount))) continue;
+    if (ReadOnly === true || !(sources.has(Source) || isDataBindMount(mount))) continue;
     keys.push(volumeRoleKey("writer", Source));
     if (isDatabaseDirectory(spec, mount)) keys.push(volumeRoleKey("database", Source));
   }

@@ -1,10 +1,14 @@
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { classifyMount } from "../../../model/service/mount-kind.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
+import { classifyMount, isDataMount } from "../../../model/service/mount-kind.ts";
+import { isScratchPath } from "../../../model/service/mount-paths.ts";
 import { omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
-import { type DataMount, normalizePath } from "../../../model/volume/data-mount.ts";
+import { mayHoldLocalData } from "../../../model/volume/copy-state.ts";
+import { type DataMount, isHostPath, isWithin, normalizePath } from "../../../model/volume/data-mount.ts";
+import { formatVolumeName } from "../../../model/volume/display-name.ts";
 import { listHoldingMounts } from "../../volume/replicas.ts";
 import type { Transition } from "./transition.ts";
 
@@ -29,6 +33,34 @@ export function listLostAnonymousVolumes({ before: view, changed }: Transition):
       };
     });
   });
+}
+
+/** Lists the new, empty data mounts inside a data mount of any kind. Such a mount hides the files at its path. */
+export function listHiddenDirectories({ before: view, changed }: Transition): readonly Loss[] {
+  return changed.flatMap(({ name, before, after }) => {
+    const row = before && view.service(before.id);
+    if (before === undefined || after === undefined || row === undefined) return [];
+    const known = before.spec.TaskTemplate.ContainerSpec.Mounts?.map(({ Target }) => normalizePath(Target)) ?? [];
+    const added = (after.spec.TaskTemplate.ContainerSpec.Mounts ?? [])
+      .filter((mount) => isDataMount(mount) && !hasFiles(view, mount.Source ?? ""))
+      .map(({ Target }) => ({ path: normalizePath(Target) }))
+      .filter(({ path }) => !known.includes(path) && !isScratchPath(path));
+    return omitIgnoredData(added, after.spec).flatMap(({ path }): readonly Loss[] => {
+      const [outer] = [...view.replicasOf(row.id)].flatMap(({ slot, nodeId }) =>
+        listHoldingMounts(view, row, slot, nodeId)
+          .filter(({ target }) => target !== path && isWithin(path, target))
+          .filter((mount) => view.volume(volumeId(nodeId, mount.name))?.content === "data"),
+      );
+      if (outer === undefined) return [];
+      const Message = `service ${name} gets a new mount at ${path}, which hides any files that ${formatVolumeName(outer.name, before.spec)} has there: to keep using such files, copy them to the new mount first`;
+      return [{ Kind: "data", Name: toLossName("data", `${name}:${path}`), Service: name, Message }];
+    });
+  });
+}
+
+function hasFiles(view: View, source: string): boolean {
+  const copies = [...view.volumesNamed(isHostPath(source) ? normalizePath(source) : source)];
+  return copies.some((copy) => copy.content === "data" && mayHoldLocalData(copy));
 }
 
 /** Returns the anonymous volumes with files of all replicas. */

@@ -2,7 +2,7 @@ import { flatMapPausably, type Pausable } from "../../../base/pausable.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import { describeRemovedMembers } from "../../../model/service/members.ts";
 import { listLostAccess } from "./access.ts";
-import { listLostAnonymousVolumes } from "./anonymous-volumes.ts";
+import { listHiddenDirectories, listLostAnonymousVolumes } from "./anonymous-volumes.ts";
 import { listLostCopies } from "./copies.ts";
 import { listLostData } from "./data.ts";
 import { listDowngrades } from "./images.ts";
@@ -20,6 +20,7 @@ export function* listLosses(transition: Transition): Pausable<readonly Loss[]> {
   return [
     ...listLostData(transition),
     ...listLostAnonymousVolumes(transition),
+    ...listHiddenDirectories(transition),
     ...listDowngrades(transition),
     ...listRevertedSecrets(transition),
     ...changed.flatMap(listLostMajority),

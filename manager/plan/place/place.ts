@@ -10,7 +10,7 @@ import { withBlockedReason } from "../../../model/task/blocked-reason.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
-import { hasDataMounts } from "../../../model/volume/data-mount.ts";
+import { hasDataMounts, listReadPaths } from "../../../model/volume/data-mount.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressExplanation } from "../../../scheduler/filter.ts";
 import { claimGenericResources, getName } from "../../../scheduler/generic-resources.ts";
@@ -271,7 +271,8 @@ class GroupPlacer {
 
   #createVolumeLocator(task: Task): SlotVolumeLocator | undefined {
     // Only a spec without volume affinity can have canary tasks, although the running version may still have affinity.
-    const row = hasDataMounts(task) && task.role.kind !== "canary" ? this.#draft.service(task.serviceId) : undefined;
+    const usesData = hasDataMounts(task) || listReadPaths(task.spec).length > 0;
+    const row = usesData && task.role.kind !== "canary" ? this.#draft.service(task.serviceId) : undefined;
     const service = row !== undefined && hasServingConfig(task) ? getServingService(row) : row;
     if (service === undefined || !followsVolumes(service)) return undefined;
     return new SlotVolumeLocator(this.#draft, service, new TasksBySlot(this.#draft, service, this.#cycle.clusterIndex));

@@ -1,6 +1,7 @@
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getServingService } from "../../../model/release/hold.ts";
@@ -16,6 +17,7 @@ import type { Draft } from "../../store/draft.ts";
 import { expandMounts, followsVolumes, getSlotTask, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { hasNoReportedFiles } from "../../volume/hints.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
+import { findReadDataNode, findUnsearchedReadPath, listReaderNodes } from "../../volume/readers.ts";
 import { formatLostDataHint } from "../../volume/recovery.ts";
 import { holdsReplica } from "../../volume/replicas.ts";
 import { listDataProblems } from "../../volume/slot-data.ts";
@@ -55,7 +57,10 @@ export class SlotVolumeLocator {
     const tasks = this.#tasksBySlot.in(slot);
     const location = locator.locate(slot);
     if (location.kind !== "anywhere") return location;
-    const nodeId = this.#findSharingNode(tasks, { spec, specVersion });
+    const path = findUnsearchedReadPath(this.#view, this.#service, spec);
+    if (path !== undefined) return { kind: "wait", reason: `searching the nodes for ${path}`, isBrief: true };
+    const nodeId =
+      this.#findSharingNode(tasks, { spec, specVersion }) ?? findReadDataNode(this.#view, this.#service, spec);
     if (nodeId !== undefined) return { kind: "node", nodeId };
     const writerNode = this.#findUnreportedWriter(tasks, spec);
     if (writerNode !== undefined) {
@@ -63,7 +68,11 @@ export class SlotVolumeLocator {
       return { kind: "wait", reason, isBrief: true };
     }
     const listPreferred = (): readonly NodeId[] => {
-      const preferred = [...this.#preferAnonymousVolumes(slot, specVersion), ...location.listPreferred()];
+      const preferred = [
+        ...this.#preferAnonymousVolumes(slot, specVersion),
+        ...listReaderNodes(this.#view, this.#service),
+        ...location.listPreferred(),
+      ];
       if (preferred.length === 0) return preferred;
       // Do not prefer nodes on which this slot has already tried to start. A failed start leaves an empty volume behind,
       // which would otherwise draw every later attempt to the same node. A task with other volumes was no such attempt.
@@ -179,6 +188,7 @@ export function isWaitingForVolumeNode(task: Task, service: Service, view: View)
 export function isPinnedByVolumes(view: View, task: Task, service: Service): boolean {
   const nodeId = task.nodeId ?? task.homeId;
   if (nodeId === undefined || !followsVolumes(service)) return false;
+  if (findReadDataNode(view, service, task.spec) === nodeId) return true;
   return expandMounts(task, getTemplateNode(nodeId, view.node(nodeId))).some((mount) =>
     holdsReplica(view, getServingService(service), mount, nodeId),
   );
@@ -188,6 +198,8 @@ export function isPinnedByVolumes(view: View, task: Task, service: Service): boo
 export function explainVolumeWait(view: View, task: Task, { node }: Host, reason: string): string {
   const { status, spec } = node;
   const cause = status.state === "ready" ? availabilitySuffixes[spec.Availability] : `, which is ${status.state}`;
+  if (!hasDataMounts(task))
+    return `the task reads a host path of another service, whose data is on ${getHostname(node)}${cause ?? `: ${reason}`}; if every node has these files, set the label ${volumeAffinityLabel}=off`;
   const names = getVolumeNames(task, getTemplateNode(node.id, node));
   const subject =
     status.state === "down" && hasNoReportedFiles(view, names)

@@ -1,6 +1,6 @@
 import { realpath } from "node:fs/promises";
 import { precondition } from "../../../base/error.ts";
-import { isHostPath } from "../../../model/volume/data-mount.ts";
+import { isHostPath, isWithin } from "../../../model/volume/data-mount.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { findUnmountedParent } from "../../engine/volumes/mount-point.ts";
 import { hasFiles } from "./installer/files.ts";
@@ -39,8 +39,4 @@ export function createExistingPathError(name: string): Error {
   return precondition(
     `host path ${name} already has other files on the target node: move them away, or choose another node; if they are not data, list the mount's target in the label skein.volume-ignore`,
   );
-}
-
-export function isWithin(path: string, directory: string): boolean {
-  return `${path}/`.startsWith(`${directory}/`);
 }
