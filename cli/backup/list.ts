@@ -23,7 +23,7 @@ export const list = command({
   next: "skein backup restore --backup ID SERVICE",
   flags: {
     cluster: boolFlag("List the backups of the cluster state (requires --target)"),
-    target: stringFlag("Backup target to read from (default: the target in the service's labels)"),
+    target: stringFlag("Backup target to read from (default: the service's target)"),
     format: formatFlag("{{.ID}}"),
     quiet: boolFlag("Only display IDs", "q"),
   },

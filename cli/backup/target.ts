@@ -26,8 +26,11 @@ const settingFlags = {
   "ca-cert": stringFlag("CA certificate file, if the S3 server uses a private CA"),
   "ssh-key": stringFlag("SSH private key file for SFTP (must not have a passphrase)"),
   "known-hosts": stringFlag("File in known_hosts format that contains the SFTP server's host key"),
-  "cluster-schedule": stringFlag('Also back up the cluster state, on this cron schedule in UTC (such as "@daily")'),
-  "cluster-keep": stringFlag('Retention policy for the cluster state (such as "7d/4w/6m") (default: keep all)'),
+  default: boolFlag("Back up all services that name no target to this target (the first target is the default)"),
+  "cluster-schedule": stringFlag(
+    'Cron schedule in UTC for backups of the cluster state, or "off" (the default target has "@daily")',
+  ),
+  "cluster-keep": stringFlag('Retention policy for the cluster state, or "all" (default "7d/4w/6m")'),
   "allow-local": boolFlag("Accept that a directory target is on the nodes' own disks, and raise no alert for that"),
   "skip-check": boolFlag("Do not check that the target is reachable"),
 };
@@ -36,7 +39,8 @@ export const add = command({
   usage: "backup target add [OPTIONS] NAME URL",
   summary: "Add a backup target",
   about:
-    "Add a storage location for backups. URL is s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH, or " +
+    "Add a storage location for backups. The first target receives daily backups of all data and of the cluster state. " +
+    "URL is s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH, or " +
     "a directory that is mounted on every node. The S3 keys default to $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY. " +
     "Without --key-file, a new encryption key is generated and printed once.",
   examples: [
@@ -49,7 +53,7 @@ export const add = command({
       "Add an SFTP server",
     ],
   ],
-  next: "store the key outside the cluster, and set the label skein.backup.to=NAME on a service",
+  next: "store the key outside the cluster, and check the backups with skein backup ls",
   flags: { ...settingFlags, "key-file": stringFlag("File with the encryption key to use (AGE-SECRET-KEY-…)") },
   arguments: { min: 2, max: 2 },
   run: async (context, values, [name = "", url = ""]) => {
@@ -98,12 +102,9 @@ export const update = command({
   usage: updateUsage,
   summary: "Update a backup target",
   about:
-    "Change the URL, the credentials or the cluster state backup schedule of a target. The encryption key cannot be changed.",
+    "Change the URL, the credentials or the cluster state backup schedule of a target, or make it the default. The encryption key cannot be changed.",
   examples: [
-    [
-      "skein backup target update --cluster-schedule @daily --cluster-keep 7d/4w offsite",
-      "Back up the cluster state every day",
-    ],
+    ["skein backup target update --default offsite", "Back up all data and the cluster state to this target"],
     ["skein backup target update --access-key-id NEW_ID --secret-key-file secret.txt offsite", "Rotate the S3 keys"],
   ],
   next: "skein backup target ls",
@@ -152,6 +153,7 @@ export const list = command({
       ID: target.Name,
       Name: target.Name,
       URL: target.URL,
+      Default: target.Default ? "yes" : "",
       Services: target.Services.join(", "),
       ClusterSchedule: target.ClusterSchedule ?? "",
       ClusterKeep: target.ClusterKeep ?? "",
@@ -160,11 +162,16 @@ export const list = command({
       ID: "ID",
       Name: "NAME",
       URL: "URL",
+      Default: "DEFAULT",
       Services: "SERVICES",
       ClusterSchedule: "CLUSTER SCHEDULE",
       ClusterKeep: "CLUSTER KEEP",
     };
-    printList(terminal, { titles, table: "{{.Name}}\t{{.URL}}\t{{.ClusterSchedule}}\t{{.Services}}", rows }, values);
+    printList(
+      terminal,
+      { titles, table: "{{.Name}}\t{{.URL}}\t{{.Default}}\t{{.ClusterSchedule}}\t{{.Services}}", rows },
+      values,
+    );
     return 0;
   },
 });
@@ -204,6 +211,7 @@ function readSettings(values: FlagValues<typeof settingFlags>, { directory }: Co
   };
   return {
     ...(Object.keys(credentials).length > 0 && { Credentials: credentials }),
+    ...optionalField("Default", values.default),
     ...optionalField("ClusterSchedule", values["cluster-schedule"]),
     ...optionalField("ClusterKeep", values["cluster-keep"]),
     ...optionalField("AllowLocal", values["allow-local"]),

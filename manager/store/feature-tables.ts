@@ -6,7 +6,7 @@ import type { Rows, TableName } from "../../model/cluster/view.ts";
 import type { SiteCertificate } from "../../model/http/certificate.ts";
 import { type Ingress, ingressId } from "../../model/http/ingress.ts";
 import type { LayerUpload, StoredImage } from "../../model/image/image.ts";
-import { backupLabel } from "../../model/labels/features/backups.ts";
+import { hasBackupSettings } from "../../model/labels/features/backups.ts";
 import { getStandbyPolicy } from "../../model/labels/features/standby.ts";
 import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
@@ -42,7 +42,7 @@ export type FeatureTrait = "backedUp" | "standby";
 
 export function getFeatureTraits(service: Service): readonly FeatureTrait[] {
   return [
-    ...(listActiveSpecs(service).some(({ Labels }) => backupLabel.to in Labels) ? (["backedUp"] as const) : []),
+    ...(listActiveSpecs(service).some(({ Labels }) => hasBackupSettings(Labels)) ? (["backedUp"] as const) : []),
     ...(getStandbyPolicy(service.spec) === undefined ? [] : (["standby"] as const)),
   ];
 }

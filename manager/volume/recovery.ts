@@ -1,5 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { dumpsPrimary } from "../../model/backup/primary-dump.ts";
+import { hasGoodBackup } from "../../model/backup/run.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
@@ -149,8 +150,8 @@ function formatSpareCopyHint(view: View, lost: LostData, spare: SpareCopy): stri
 /** A backup of unknown age comes last. It may not exist, or may be from before the service was created. */
 function listBackupRecoveries(view: View, lost: LostData): readonly Recovery[] {
   const { serviceName, labels, slot } = lost;
-  if (!(backupLabel.to in labels)) return [];
   const service = view.serviceByName(serviceName);
+  if (!(backupLabel.to in labels) && !hasGoodBackup(service && view.backupSchedule(service.id))) return [];
   // The other members have newer data, and a dump of the primary cannot replace one member.
   if (service !== undefined && dumpsPrimary(service.spec)) return [];
   const restore =

@@ -30,7 +30,15 @@ export interface TargetRequest {
    */
   readonly Key?: string;
   readonly Credentials?: { readonly [Field in keyof TargetCredentials as Capitalize<Field>]?: string };
-  /** The schedule and retention policy of cluster state backups. An empty string removes the setting. */
+  /**
+   * Whether the target receives the backups of the services that name no target. A new target becomes the default if
+   * the cluster has none.
+   */
+  readonly Default?: boolean;
+  /**
+   * The schedule and retention policy of cluster state backups. An empty string removes the setting. A target that
+   * becomes the default gets a daily schedule, unless it has one or the request sets this field.
+   */
   readonly ClusterSchedule?: string;
   readonly ClusterKeep?: string;
   /**
@@ -49,6 +57,7 @@ export interface TargetSummary {
   readonly Name: string;
   readonly Kind: TargetKind;
   readonly URL: string;
+  readonly Default: boolean;
   readonly ClusterSchedule?: string;
   readonly ClusterKeep?: string;
   readonly AllowLocal?: boolean;
@@ -56,7 +65,7 @@ export interface TargetSummary {
   readonly CreatedAt: string;
 }
 
-/** An element of `GET /skein/v1/backups`: a service with backup labels, or the cluster state if `Service` is absent. */
+/** An element of `GET /skein/v1/backups`: a service with backups, or the cluster state if `Service` is absent. */
 export interface BackupStatus {
   readonly Service?: string;
   readonly Stack?: string;
@@ -126,7 +135,7 @@ export interface RunRequest {
   readonly Backup?: string;
   /** The name of the service that made the backup, if that is another service. The service may have been removed. */
   readonly From?: string;
-  /** The default is the target in the service's labels. */
+  /** The default is the service's target. */
   readonly Target?: string;
   /** For `recover`: the node that receives the data. */
   readonly Node?: string;

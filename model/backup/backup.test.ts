@@ -25,7 +25,8 @@ describe("labels", () => {
     ["skein.backup.to=../x", "label skein.backup.to"],
     ["skein.backup.schedule=often", "label skein.backup.schedule"],
     ["skein.backup.verify=0 0 31 2 *", "label skein.backup.verify"],
-    ["skein.backup.timezone=UTC", "requires the label skein.backup.schedule"],
+    ["skein.backup.timezone=Mars", "label skein.backup.timezone"],
+    ["skein.backup=on", 'the only value is "off"'],
     ["skein.backup.keep=7", "label skein.backup.keep"],
     ["skein.backup.keep=0d", "label skein.backup.keep"],
     ["skein.backup.keep=1d/2d", "uses a unit twice"],
@@ -37,11 +38,9 @@ describe("labels", () => {
     ["skein.backup.timeout=9999h", "at most 168h"],
     ["skein.volume-affinity=off", "cannot be combined"],
     ["label=com.docker.stack.namespace=../cluster", "the stack name"],
-    ["label=skein.backup.to", undefined],
     ["global", "only replicated services"],
   ])("rejects an invalid or incomplete backup setting: %s", (option, message) => {
-    if (message === undefined) expect(() => parse(option, "skein.backup.keep=1d")).toThrow("requires the label");
-    else expect(() => parse(option)).toThrow(message);
+    expect(() => parse(option)).toThrow(message);
   });
 });
 
@@ -150,4 +149,14 @@ describe("snapshots", () => {
     expect(selectExpiredSnapshots(snapshots, options)).toEqual(["old/x", "old/y", "half/x", "half/y"]);
     expect(selectExpiredSnapshots(snapshots, { ...options, keep: undefined })).toEqual(["half/x", "half/y"]);
   });
+});
+
+test("keeps a daily backup that a slow clock has dated on the previous day", () => {
+  const times = ["01T03", "02T03", "02T23", "04T03", "05T03"].map((time) => Date.parse(`2027-01-${time}:00Z`));
+  const snapshots = times.map((time) => {
+    const backup = { id: `${time}`, clusterId: "c", service: "db", slot: 1, isScheduled: true, time } as const;
+    return { id: backup.id, tags: [...formatTags(backup, { partCount: 1 }), "complete"] };
+  });
+  const options = { clusterId: "c", service: "db", inUse: new Set<string>(), now: Math.max(...times) };
+  expect(selectExpiredSnapshots(snapshots, { ...options, keep: parseRetention("7d", "") })).toEqual([]);
 });

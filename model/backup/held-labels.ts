@@ -1,5 +1,5 @@
 import { omit } from "../../base/collections.ts";
-import { backupLabel, backupLabels, getBackupPolicy } from "../labels/features/backups.ts";
+import { backupLabels, getBackupPolicy, hasBackupSettings } from "../labels/features/backups.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { volumeIgnoreLabel } from "../service/outside-data.ts";
 import type { ServiceSpec } from "../service/spec.ts";
@@ -14,7 +14,7 @@ const versionLabels = [...backupLabels, volumeIgnoreLabel, volumeAffinityLabel];
 
 /** Returns `spec` with the backup labels of the running version, if that version has backups. */
 export function withBackupLabelsFrom(running: ServiceSpec, spec: ServiceSpec): ServiceSpec {
-  return backupLabel.to in running.Labels ? copyLabels(running, spec, versionLabels) : spec;
+  return hasBackupSettings(running.Labels) ? copyLabels(running, spec, versionLabels) : spec;
 }
 
 /**
@@ -23,10 +23,9 @@ export function withBackupLabelsFrom(running: ServiceSpec, spec: ServiceSpec): S
  */
 export function applyBackupLabelEdit(running: ServiceSpec, before: ServiceSpec, after: ServiceSpec): ServiceSpec {
   const changed = versionLabels.filter((label) => before.Labels[label] !== after.Labels[label]);
-  if (changed.length === 0 || !(backupLabel.to in running.Labels)) return running;
+  if (changed.length === 0 || !hasBackupSettings(running.Labels)) return running;
   const edited = copyLabels(after, running, changed);
-  const isTurnedOff = backupLabels.every((label) => !(label in edited.Labels));
-  return isTurnedOff || getBackupPolicy(edited) !== undefined ? edited : running;
+  return !hasBackupSettings(edited.Labels) || getBackupPolicy(edited) !== undefined ? edited : running;
 }
 
 function copyLabels(from: ServiceSpec, to: ServiceSpec, labels: readonly string[]): ServiceSpec {

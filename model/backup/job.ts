@@ -211,6 +211,9 @@ export interface InstallJob {
   readonly stack?: string;
 }
 
+export const longPauseChoices =
+  "raise skein.backup.max-downtime, back up a dump with skein.backup.dump or skein.backup.command, or set skein.backup.mode=live for files that never change";
+
 export const dumpFileName = "dump";
 export const stateFileName = "swarm.age";
 export const completeTag = "complete";

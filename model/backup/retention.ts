@@ -20,14 +20,23 @@ const periodFunctionsByUnit = {
 type RetentionUnit = keyof typeof periodFunctionsByUnit;
 export type Retention = readonly { readonly unit: RetentionUnit; readonly count: number }[];
 
-/** Parses a policy such as `7d/4w/6m`. Throws INVALID with a message that starts with `subject`. */
+/** Applies only to the backups that were made under it, so that no upgrade or forgotten setting removes older backups. */
+export const defaultRetention: Retention = [
+  { unit: "d", count: 7 },
+  { unit: "w", count: 4 },
+  { unit: "m", count: 6 },
+];
+export const keepAll: Retention = [{ unit: "l", count: Number.POSITIVE_INFINITY }];
+
+/** Parses `all`, or a policy such as `7d/4w/6m`. Throws INVALID with a message that starts with `subject`. */
 export function parseRetention(text: string, subject: string): Retention {
+  if (text === "all") return keepAll;
   const rules = text.split("/").map((part) => {
     const [, count, unit] = /^([1-9]\d{0,3})([lhdwmy])$/.exec(part.trim()) ?? [];
     // The cast is safe because the regular expression matches only valid units.
     if (count !== undefined) return { unit: unit as RetentionUnit, count: Number(count) };
     const units = "l (last), h (hourly), d (daily), w (weekly), m (monthly) and y (yearly)";
-    throw invalid(`${subject}: "${text}" is not a retention policy such as 7d/4w/6m; the units are ${units}`);
+    throw invalid(`${subject}: "${text}" is not a retention policy such as 7d/4w/6m or all; the units are ${units}`);
   });
   if (new Set(rules.map(({ unit }) => unit)).size < rules.length)
     throw invalid(`${subject}: "${text}" uses a unit twice`);
@@ -35,6 +44,7 @@ export function parseRetention(text: string, subject: string): Retention {
 }
 
 export function formatRetention(retention: Retention): string {
+  if (retention === keepAll) return "all";
   return retention.map(({ count, unit }) => `${count}${unit}`).join("/");
 }
 
@@ -56,6 +66,19 @@ export function selectRetainedBackups<Backup extends { readonly time: Instant }>
       return [...backupsByPeriod.values()].slice(0, count).flatMap((inPeriod) => inPeriod.slice(0, 1));
     }),
   );
+}
+
+/**
+ * A rule such as `7d` also keeps the 7 newest scheduled backups. A wrong clock can date two daily backups on the same
+ * day, and the daily rule alone would keep only one of them.
+ */
+export function selectRecentScheduled<Backup extends { readonly time: Instant; readonly isScheduled?: true }>(
+  backups: readonly Backup[],
+  retention: Retention,
+): ReadonlySet<Backup> {
+  const count = retention.find(({ unit }) => unit === "d")?.count ?? 0;
+  const scheduled = backups.filter(({ isScheduled }) => isScheduled);
+  return selectRetainedBackups(scheduled, [{ unit: "l", count }]);
 }
 
 /** The minimum ages at which a retention policy may remove a backup. */

@@ -144,6 +144,10 @@ export function getScheduleId(serviceId: ServiceId | undefined, target: string):
   return serviceId ?? `cluster/${target}`;
 }
 
+export function hasGoodBackup(schedule: BackupSchedule | undefined): boolean {
+  return Object.values(schedule?.slots ?? {}).some(({ lastGoodAt }) => lastGoodAt !== undefined);
+}
+
 /** Returns the oldest value of `field` across all replicas, or undefined if any replica has no value. */
 export function getOldestReplicaTime(
   { slots }: BackupSchedule,

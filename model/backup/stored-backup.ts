@@ -3,7 +3,13 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { getGeneration } from "../cluster/generation.ts";
 import type { BackupMode } from "./api.ts";
 import { completeTag, type LastBackup, type Snapshot } from "./job.ts";
-import { isProtected, type Retention, selectRetainedBackups } from "./retention.ts";
+import {
+  defaultRetention,
+  isProtected,
+  type Retention,
+  selectRecentScheduled,
+  selectRetainedBackups,
+} from "./retention.ts";
 
 /*
  * Each backup's metadata is stored in snapshot tags, so that backups can be listed from the repository alone. The
@@ -26,11 +32,14 @@ export interface BackupDescription {
   readonly image?: string;
   /** Absent in manual backups, and in backups that 0.1 made, which may be manual. */
   readonly isScheduled?: true;
+  /** Set if the backup was made without a retention setting, so that `defaultRetention` may remove it. */
+  readonly hasDefaultKeep?: true;
   /** For a dump: the volumes that the dump command could read. Absent in dumps that 0.1 made. */
   readonly readVolumes?: readonly string[];
 }
 
 const scheduledTag = "scheduled";
+const defaultKeepTag = "keep=default";
 const readVolumeKey = "read";
 
 /** A backup whose snapshots are all present and committed. */
@@ -47,15 +56,17 @@ export interface BackupPart {
 
 /** Returns the tags for one snapshot of a backup that consists of `partCount` snapshots. */
 export function formatTags(
-  { id, clusterId, generation, service, slot, time, mode, image, isScheduled, readVolumes = [] }: BackupDescription,
+  description: BackupDescription,
   { partCount, volume, path }: Omit<BackupPart, "snapshot"> & { readonly partCount: number },
 ): readonly string[] {
+  const { id, clusterId, generation, service, slot, time, mode, image, readVolumes = [] } = description;
   const values = { backup: id, cluster: clusterId, service, slot, mode, image, volume, path, parts: partCount };
   const tags = Object.entries({ ...values, generation, time: new Date(time).toISOString() }).flatMap(([key, value]) =>
     value === undefined ? [] : [formatTag(key, String(value))],
   );
   const readTags = readVolumes.map((name) => formatTag(readVolumeKey, name));
-  return [...tags, ...readTags, ...(isScheduled === true ? [scheduledTag] : [])];
+  const flags = [description.isScheduled && scheduledTag, description.hasDefaultKeep && defaultKeepTag];
+  return [...tags, ...readTags, ...flags.filter((flag) => flag !== undefined)];
 }
 
 /**
@@ -130,6 +141,7 @@ function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
     ...(image && { image }),
     ...(readVolumes.length > 0 && { readVolumes }),
     ...(first.tags.includes(scheduledTag) && { isScheduled: true }),
+    ...(first.tags.includes(defaultKeepTag) && { hasDefaultKeep: true }),
   };
 }
 
@@ -190,6 +202,7 @@ interface PruneOptions {
   readonly clusterId: string;
   readonly generation?: number | undefined;
   readonly service: string | undefined;
+  /** Undefined selects `defaultRetention`. */
   readonly keep: Retention | undefined;
   /** The backups that are being read or written by unfinished runs. */
   readonly inUse: ReadonlySet<string>;
@@ -234,15 +247,17 @@ export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: 
 }
 
 function selectExpiredBackups(backups: readonly StoredBackup[], options: PruneOptions): readonly StoredBackup[] {
-  const { keep, includesRecent = false, now } = options;
-  const pastBackups = backups.filter(({ time }) => !isInFuture(time, now));
-  return [...Map.groupBy(pastBackups, ({ slot }) => slot).values()].flatMap((slotBackups) => {
+  const { keep = defaultRetention, includesRecent = false, now } = options;
+  const candidates = backups.filter(
+    ({ time, hasDefaultKeep }) => !isInFuture(time, now) && (options.keep !== undefined || hasDefaultKeep),
+  );
+  return [...Map.groupBy(candidates, ({ slot }) => slot).values()].flatMap((slotBackups) => {
     // The backups of a replaced manager expire like others, but displace no backup of the live data.
-    const retainedBackups = new Set(
-      keep === undefined
-        ? slotBackups
-        : [slotBackups, omitStrayBackups(slotBackups)].flatMap((some) => [...selectRetainedBackups(some, keep)]),
-    );
+    const ownBackups = omitStrayBackups(slotBackups);
+    const retainedBackups = new Set([
+      ...[slotBackups, ownBackups].flatMap((some) => [...selectRetainedBackups(some, keep)]),
+      ...(includesRecent ? [] : selectRecentScheduled(ownBackups, keep)),
+    ]);
     return slotBackups.filter(
       (backup) => !retainedBackups.has(backup) && (includesRecent || !isProtected(backup, now)),
     );

@@ -19,6 +19,8 @@ export interface BackupTarget {
    * future stacks. A node receives only the password of the stack that it backs up.
    */
   readonly key: string;
+  /** Set for at most one target, which receives the backups of the services that name no target. */
+  readonly isDefault?: true;
   /** Set if the cluster state is backed up to this target. */
   readonly clusterState?: ClusterStatePolicy;
   /** The paths of the repositories that have received a backup. Read this field through `listKnownRepositories`. */
@@ -36,7 +38,7 @@ export interface BackupTarget {
 export interface ClusterStatePolicy {
   /** A cron expression in UTC. */
   readonly schedule: string;
-  /** A retention policy such as `7d/4w/6m`. If absent, all backups are kept. */
+  /** A retention policy such as `7d/4w/6m`. If absent, `defaultRetention` applies. */
   readonly keep?: string;
 }
 

@@ -5,7 +5,7 @@ import { listRouteReferences } from "../http/claims.ts";
 import { keepAccessRestrictions } from "../http/kept-access.ts";
 import { parseStoredRoutes } from "../http/route.ts";
 import { withReplicas } from "../labels/features/autoscaling.ts";
-import { backupLabel, backupLabels } from "../labels/features/backups.ts";
+import { backupLabels, hasBackupSettings, isBackupOff } from "../labels/features/backups.ts";
 import { getStandbyPolicy } from "../labels/features/standby.ts";
 import { parsePublishOn, publishOnLabel } from "../labels/load-balancing.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
@@ -248,7 +248,7 @@ function keepBackups(target: ServiceSpec, current: ServiceSpec): KeptResult {
     {
       matches: (label: string) => backupLabels.includes(label),
       name: "backup settings",
-      isOn: backupLabel.to in current.Labels,
+      isOn: hasBackupSettings(current.Labels) || (isBackupOff(target.Labels) && !isBackupOff(current.Labels)),
     },
     {
       matches: (label: string) => label.startsWith("skein.standby"),

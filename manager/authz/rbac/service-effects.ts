@@ -1,7 +1,7 @@
 import { omit } from "../../../base/collections.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { backupLabel, backupLabels } from "../../../model/labels/features/backups.ts";
+import { backupLabels, hasBackupSettings } from "../../../model/labels/features/backups.ts";
 import { followLabel } from "../../../model/labels/features/follow.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getRequestedService, listConfigs } from "../../../model/release/hold.ts";
@@ -62,7 +62,8 @@ function authorizeDataLabels(caller: Caller, { before, after }: ServiceChange, r
     requireMovableVolumes(caller, after, rows);
   if (backupLabels.every((label) => Labels[label] === before?.spec.Labels[label])) return;
   // A deployer who replaces the mount may also turn off the backups, even before the old tasks have stopped.
-  const volumes =
-    Labels[backupLabel.to] === undefined ? getNodeVolumeSources(TaskTemplate) : listReachableVolumes(rows.all, after);
+  const volumes = hasBackupSettings(Labels)
+    ? listReachableVolumes(rows.all, after)
+    : getNodeVolumeSources(TaskTemplate);
   requireOwnData(caller, after, volumes, rows.all);
 }

@@ -1,5 +1,7 @@
+import { findBackupTarget } from "../../../model/backup/coverage.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
-import { getBackupPolicy, selectBackupVolumes } from "../../../model/labels/features/backups.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { type BackupPolicy, getBackupPolicy, selectBackupVolumes } from "../../../model/labels/features/backups.ts";
 import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
@@ -13,32 +15,32 @@ interface Protection {
   readonly title: string;
   readonly labels: string;
   /** Returns the mount sources that the spec protects in this way. */
-  readonly listSources: (spec: ServiceSpec) => readonly string[];
+  readonly listSources: (view: View, spec: ServiceSpec) => readonly string[];
   /** Whether the spec protects an anonymous volume at this path. */
-  readonly coversPath: (spec: ServiceSpec, path: string) => boolean;
+  readonly coversPath: (view: View, spec: ServiceSpec, path: string) => boolean;
 }
 
 const protections: readonly Protection[] = [
   {
     kind: "backups",
     title: "backups",
-    labels: "skein.backup.to",
-    listSources: (spec) => getBackupPolicy(spec)?.sources ?? [],
+    labels: "skein.backup.to, or no skein.backup=off",
+    listSources: (view, spec) => findPolicy(view, spec)?.sources ?? [],
     coversPath: isBackedUp,
   },
   {
     kind: "backups",
     title: "scheduled backups",
     labels: "skein.backup.schedule",
-    listSources: (spec) => (getBackupPolicy(spec)?.schedule && getBackupPolicy(spec)?.sources) ?? [],
-    coversPath: (spec, path) => getBackupPolicy(spec)?.schedule !== undefined && isBackedUp(spec, path),
+    listSources: (view, spec) => (findPolicy(view, spec)?.schedule && findPolicy(view, spec)?.sources) ?? [],
+    coversPath: (view, spec, path) => findPolicy(view, spec)?.schedule !== undefined && isBackedUp(view, spec, path),
   },
   {
     kind: "standby",
     title: "standby copy",
     labels: "skein.standby",
-    listSources: (spec) => (getStandbyPolicy(spec) === undefined ? [] : listDataSources(spec)),
-    coversPath: (spec) => getStandbyPolicy(spec) !== undefined,
+    listSources: (_, spec) => (getStandbyPolicy(spec) === undefined ? [] : listDataSources(spec)),
+    coversPath: (_, spec) => getStandbyPolicy(spec) !== undefined,
   },
 ];
 
@@ -51,12 +53,14 @@ export function listLostCopies({ before: view, services, changed }: Transition):
       .map((each) => each.Source),
   );
   const losses = protections.flatMap(({ kind, title, labels, listSources, coversPath }) => {
-    const kept = new Set(specs.flatMap((spec) => listSources(spec).map((source) => toKey(source, spec))));
+    const kept = new Set(specs.flatMap((spec) => listSources(view, spec).map((source) => toKey(source, spec))));
     const listUnprotected = ({ name, before, after }: ServiceTransition): readonly string[] => {
       if (before === undefined) return [];
-      const sources = listSources(before.spec).filter((each) => used.has(each) && !kept.has(toKey(each, before.spec)));
+      const sources = listSources(view, before.spec).filter(
+        (each) => used.has(each) && !kept.has(toKey(each, before.spec)),
+      );
       const paths = [...new Set(listAnonymousData(view, before).map(({ target }) => target))].filter(
-        (path) => after !== undefined && coversPath(before.spec, path) && !coversPath(after.spec, path),
+        (path) => after !== undefined && coversPath(view, before.spec, path) && !coversPath(view, after.spec, path),
       );
       return [
         ...sources.map((source) => formatVolumeName(source, before.spec)),
@@ -79,6 +83,10 @@ function toKey(source: string, { Name }: ServiceSpec): string {
   return source.includes(".Service.") ? `${source} of ${Name}` : source;
 }
 
-function isBackedUp(spec: ServiceSpec, path: string): boolean {
-  return getBackupPolicy(spec) !== undefined && selectBackupVolumes(spec, [{ source: path, path }]).length > 0;
+function findPolicy(view: View, spec: ServiceSpec): BackupPolicy | undefined {
+  return findBackupTarget(view, spec) === undefined ? undefined : getBackupPolicy(spec);
+}
+
+function isBackedUp(view: View, spec: ServiceSpec, path: string): boolean {
+  return findPolicy(view, spec) !== undefined && selectBackupVolumes(spec, [{ source: path, path }]).length > 0;
 }

@@ -97,6 +97,7 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
     mode,
     image: (running?.spec ?? service.spec.TaskTemplate).ContainerSpec.Image,
     ...(input.isScheduled === true && { isScheduled: true }),
+    ...(policy.keep === undefined && { hasDefaultKeep: true }),
   };
   const selectedVolumes = selectBackupVolumes(service.spec, listVolumes(view, input, nodeId));
   const inspects = planInspection(view, input, nodeId, selectedVolumes);
@@ -135,7 +136,8 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
   const taskIds = findWriters(view, { nodeId, volumes })
     .filter((task) => isInStack(task, service))
     .map(({ id }) => id);
-  const pause = taskIds.length > 0 && { pause: { taskIds, maxMs: policy.maxDowntimeMs } };
+  const maxMs = input.isScheduled === true ? policy.maxScheduledPauseMs : policy.maxDowntimeMs;
+  const pause = taskIds.length > 0 && { pause: { taskIds, maxMs } };
   return { kind: "volumes", volumes, inspects, isExclusive: true, ...pause };
 }
 

@@ -1,6 +1,7 @@
 import type { Feature } from "../feature.ts";
 import { backupStatusRoutes } from "./api/status-routes.ts";
 import { backupTargetRoutes } from "./api/target-routes.ts";
+import { findUnprotectedData } from "./covered-services.ts";
 import { getBackupWarnings } from "./deploy-warnings.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "./problems.ts";
 
@@ -10,8 +11,10 @@ export const backups: Feature = {
   createRoutes: () => [...backupTargetRoutes(), ...backupStatusRoutes()],
   getSpecWarnings: getBackupWarnings,
   findServiceProblems: findServiceBackupProblems,
-  problemTables: ["backupSchedule"],
-  findClusterProblems: (view, now) =>
-    [...view.backupTargets()].flatMap((target) => findClusterBackupProblems(view, target, now)),
+  problemTables: ["backupSchedule", "backupTarget"],
+  findClusterProblems: (view, now) => [
+    ...findUnprotectedData(view, now),
+    ...[...view.backupTargets()].flatMap((target) => findClusterBackupProblems(view, target, now)),
+  ],
   loadMetrics: () => import("./api/metrics.ts"),
 };

@@ -8,14 +8,15 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import {
   type BackupPolicy,
-  backupLabel,
   getBackupOverdueTime,
   getBackupPolicy,
+  hasBackupSettings,
   parseBackupPolicy,
 } from "../../../model/labels/features/backups.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { describeMissingData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { findScheduledTarget } from "./covered-services.ts";
 import { getScheduleRepository } from "./known-repositories.ts";
 import { describeAmbiguousDump, isDumpAmbiguous } from "./restore-plan.ts";
 import { formatDamageFix } from "./verification.ts";
@@ -33,11 +34,12 @@ interface ProblemSubject {
 /** Reports a problem if a backup run has failed, or if the last successful backup is too old. */
 export function findServiceBackupProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec, meta } = getServingService(service);
-  if (spec.Labels[backupLabel.to] === undefined) return [];
+  const target = findScheduledTarget(view, service);
+  if (target === undefined) return [];
   const { Name: name } = spec;
   const about = { kind: "service", id, name } as const;
   const policy = getBackupPolicy(spec);
-  if (policy === undefined || view.backupTarget(policy.target) === undefined) {
+  if (policy === undefined || view.backupTarget(target) === undefined) {
     const [title, cause] = [`Service ${name} is not backed up`, describeInvalidPolicy(service)];
     const command = `skein service inspect ${name}`;
     return [{ id: `backup-policy/${id}`, level: "error", about, title, cause, since: meta.updatedAt, command }];
@@ -128,7 +130,7 @@ function omitCommandOutput(error: string): string {
 function checkFindings(id: string, status: SlotStatus, { about, name, selector, labels }: ProblemSubject): Problem[] {
   const { outsideData = [], repositoryWarning, delay, lastGoodAt: since = status.since } = status;
   const spec = { Labels: labels };
-  const missingData = omitIgnoredData(outsideData, spec);
+  const missingData = omitIgnoredData(outsideData, spec).filter((data) => isCertain(data) || hasBackupSettings(labels));
   const common = { level: "error", about, since, command: `skein backup run ${selector}` } as const;
   const problems: readonly (Problem | false)[] = [
     missingData.length > 0 && {

@@ -1,16 +1,18 @@
 import { omit } from "../../../base/collections.ts";
 import { precondition } from "../../../base/error.ts";
 import { previewFileName } from "../../../base/preview.ts";
+import { findBackupTarget } from "../../../model/backup/coverage.ts";
 import { dumpsPrimary } from "../../../model/backup/primary-dump.ts";
+import { hasGoodBackup } from "../../../model/backup/run.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
-import { backupLabel, backupLabels } from "../../../model/labels/features/backups.ts";
+import { backupLabel, backupLabels, hasBackupSettings } from "../../../model/labels/features/backups.ts";
 import { getMinAvailable, minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { parseSchedule, scheduleLabel, suspendScheduleLabel } from "../../../model/labels/schedule.ts";
 import { dependsOnLabel } from "../../../model/labels/stack.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getServingService } from "../../../model/release/hold.ts";
-import { getMode, type SharedSpec } from "../../../model/service/service.ts";
+import { getMode, type Service, type SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Preview } from "../../../model/stack/preview.ts";
 
@@ -72,6 +74,13 @@ function withoutReservedCapacity(spec: ServiceSpec): ServiceSpec {
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Resources: { ...Resources, Reservations } } };
 }
 
+/** A service with default backups may be too new to have a backup, which must not fail the whole preview. */
+function findRestorableTarget(view: View, service: Service): string | undefined {
+  const { spec } = getServingService(service);
+  const hasBackups = hasBackupSettings(spec.Labels) || hasGoodBackup(view.backupSchedule(service.id));
+  return hasBackups ? findBackupTarget(view, spec) : undefined;
+}
+
 /**
  * Returns the temporary services that receive the parent's backups. They have no replicas, routes or release commands.
  * Their backup settings are the parent's, because those settings match the backups.
@@ -86,7 +95,8 @@ export function toRestoreSpecs(
     const key = spec.Name.slice(stack.length + 1);
     const source = view.serviceByName(`${parent}_${key}`);
     const sourceSpec = source && getServingService(source).spec;
-    if (getStackName(sourceSpec?.Labels) !== parent || sourceSpec?.Labels[backupLabel.to] === undefined) return [];
+    const target = source && findRestorableTarget(view, source);
+    if (sourceSpec === undefined || getStackName(sourceSpec.Labels) !== parent || target === undefined) return [];
     const mode = getMode(spec.Mode);
     const replicas = mode.kind === "replicated" ? mode.replicas : 0;
     if (replicas === 0 || getNodeVolumeSources(spec.TaskTemplate).length === 0) return [];
@@ -103,7 +113,7 @@ export function toRestoreSpecs(
     const own = Object.entries(spec.Labels).filter(
       ([label]) => !label.startsWith("skein.") && label !== dependsOnLabel,
     );
-    const Labels = Object.fromEntries([...own, ...settings]);
+    const Labels = Object.fromEntries([...own, ...settings, [backupLabel.to, target]]);
     return { ...omit(spec, ["EndpointSpec"]), Labels, Mode: { Replicated: { Replicas: 0 } } };
   });
   if (restored.length > 0) return restored;

@@ -1,4 +1,5 @@
 import type { NodeId, ServiceId } from "../../../base/id.ts";
+import { hasGoodBackup } from "../../../model/backup/run.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { labelNames } from "../../../model/labels/service.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
@@ -33,6 +34,8 @@ function changesCopies({ table, row, before }: RowChange): boolean {
       return getCopyKey(row) !== getCopyKey(before);
     case "standby":
       return row?.from !== before?.from || row?.volumes.join() !== before?.volumes.join();
+    case "backupSchedule":
+      return hasGoodBackup(row) !== hasGoodBackup(before);
     case "node":
       return row === undefined;
     default:

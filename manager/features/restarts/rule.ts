@@ -1,5 +1,6 @@
 import { getMaximum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { hasGoodBackup } from "../../../model/backup/run.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
@@ -79,7 +80,9 @@ function findBlocker(view: IndexedView, service: Service, task: Task, nodeId: No
     localSources.add(source);
     // Services that share a volume follow it when one of them is moved or recovered.
     const sharers = source.includes(".Service.") ? [] : view.find("service", "volume", source);
-    const [blocker] = [service, ...sharers].flatMap((user) => findCopyBlocker(user) ?? []).sort();
+    const [blocker] = [service, ...sharers]
+      .flatMap((user) => findCopyBlocker(user) ?? (hasGoodBackup(view.backupSchedule(user.id)) ? "backup" : []))
+      .sort();
     if (blocker !== undefined) return blocker;
     if ([...view.standbys()].some(({ from, volumes }) => from === nodeId && volumes.includes(name))) return "standby";
     const hasOldCopy = copies.some((copy) => mayReturnToUse(copy) && view.node(copy.nodeId) !== undefined);

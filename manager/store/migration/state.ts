@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { stateFormat } from "../../../model/cluster/cluster.ts";
 import type { Draft } from "../draft.ts";
-import { recordRepositories } from "./backup-target.ts";
+import { chooseDefaultTarget, recordRepositories } from "./backup-target.ts";
 import { startGrantUse } from "./grant-use.ts";
 import type { StateMigration } from "./migration.ts";
 import { keepOpenRoutes } from "./open-routes.ts";
@@ -12,6 +12,7 @@ import { releaseReusedAddresses } from "./task-addresses.ts";
 /** Each migration sees the writes of the previous migrations. */
 const migrations: readonly StateMigration[] = [
   recordRepositories,
+  chooseDefaultTarget,
   releaseReusedAddresses,
   recordOlderRoutePorts,
   keepOpenRoutes,

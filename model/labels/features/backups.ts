@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import { parseDurationMs } from "../../../base/duration.ts";
-import { invalid, SkeinError } from "../../../base/error.ts";
+import { invalid } from "../../../base/error.ts";
 import type { BackupMode } from "../../backup/api.ts";
 import { parseRetention, type Retention } from "../../backup/retention.ts";
 import type { Labels } from "../../cluster/meta.ts";
@@ -12,10 +12,12 @@ import type { LabelGroup } from "../registry.ts";
 import { type Cron, getNextRun, validateCron } from "../schedule.ts";
 import { volumeAffinityLabel } from "../volume-affinity.ts";
 
-/** A service's backup settings, parsed from its labels. */
+/** A service's backup settings: its labels, and the defaults for the missing labels. */
 export interface BackupPolicy {
-  readonly target: string;
+  /** Absent if the service uses the default target. See `findBackupTarget`. */
+  readonly target?: string;
   readonly schedule?: Cron;
+  /** Absent if `defaultRetention` applies. */
   readonly keep?: Retention;
   readonly mode: BackupMode;
   readonly command?: string;
@@ -23,6 +25,8 @@ export interface BackupPolicy {
   /** The mount sources that are backed up. */
   readonly sources: readonly string[];
   readonly maxDowntimeMs: number;
+  /** Lower than `maxDowntimeMs` if the user has chosen neither the time nor the length of the pause. */
+  readonly maxScheduledPauseMs: number;
   readonly timeoutMs: number;
   readonly maxAgeMs?: number;
   readonly verify?: Cron;
@@ -30,6 +34,7 @@ export interface BackupPolicy {
 }
 
 export const backupLabel = {
+  off: "skein.backup",
   to: "skein.backup.to",
   schedule: "skein.backup.schedule",
   timezone: "skein.backup.timezone",
@@ -50,6 +55,10 @@ const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 export const defaultRunTimeoutMs = 12 * hourMs;
 export const defaultMaxDowntimeMs = 5 * minuteMs;
+/** Half of the time after which clients commonly time out. */
+const defaultScheduledPauseMs = 15_000;
+export const defaultSchedule = "@daily";
+const defaultVerifySchedule = "@weekly";
 /**
  * The upper limit for durations in backup labels. Nodes use these durations in timers, and a timer overflows above 24
  * days.
@@ -66,28 +75,44 @@ export function isSafeRepositoryName(name: string): boolean {
   return /^[a-zA-Z0-9][\w.-]{0,62}$/.test(name);
 }
 
-/** Returns undefined if the service has no backups. Throws INVALID with the name of the offending label. */
+export function isBackupOff(labels: Labels): boolean {
+  return labels[backupLabel.off] === "off";
+}
+
+/** Whether the labels ask for backups, instead of relying on the defaults or turning backups off. */
+export function hasBackupSettings(labels: Labels): boolean {
+  return !isBackupOff(labels) && backupLabels.some((label) => label in labels);
+}
+
+/**
+ * Returns undefined if backups are off, or if the service has no backup labels and cannot be backed up. Throws INVALID
+ * with the name of the offending label.
+ */
 export function parseBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
   const { Labels: labels } = spec;
+  if (isBackupOff(labels)) return undefined;
+  if (backupLabel.off in labels)
+    throw invalid(`label ${backupLabel.off}: the only value is "off", because backups are on by default`);
+  const firstLabel = backupLabels.find((label) => label in labels);
+  if (firstLabel !== undefined) requireEligibleService(spec, `label ${firstLabel}`);
+  else if (findIneligibility(spec) !== undefined) return undefined;
   const target = labels[backupLabel.to];
-  if (target === undefined) {
-    const labelWithoutTarget = backupLabels.find((label) => label in labels);
-    if (labelWithoutTarget === undefined) return undefined;
-    throw invalid(`label ${labelWithoutTarget} requires the label ${backupLabel.to}`);
-  }
-  if (!isSafeRepositoryName(target))
+  if (target !== undefined && !isSafeRepositoryName(target))
     throw invalid(`label ${backupLabel.to}: "${target}" is not the name of a backup target`);
-  requireEligibleService(spec);
-  const [schedule, verify] = [parseCron(labels, backupLabel.schedule), parseCron(labels, backupLabel.verify)];
+  const schedule = parseCron(labels, backupLabel.schedule, defaultSchedule);
+  const verify = parseCron(labels, backupLabel.verify, defaultVerifySchedule);
   if (backupLabel.timezone in labels && (schedule ?? verify) === undefined)
-    throw invalid(`label ${backupLabel.timezone} requires the label ${backupLabel.schedule}`);
+    throw invalid(`label ${backupLabel.timezone} has no effect, because both schedules are off: remove it`);
+  const maxDowntimeMs = parseDuration(labels, backupLabel.maxDowntime, maxDurationMs);
   const keep = labels[backupLabel.keep];
   const maxAgeMs = parseDuration(labels, backupLabel.maxAge, Number.POSITIVE_INFINITY);
   return {
-    target,
+    ...(target !== undefined && { target }),
     ...parseCommands(labels),
     sources: parseSources(spec),
-    maxDowntimeMs: parseDuration(labels, backupLabel.maxDowntime, maxDurationMs) ?? defaultMaxDowntimeMs,
+    maxDowntimeMs: maxDowntimeMs ?? defaultMaxDowntimeMs,
+    maxScheduledPauseMs:
+      maxDowntimeMs ?? (backupLabel.schedule in labels ? defaultMaxDowntimeMs : defaultScheduledPauseMs),
     timeoutMs: parseDuration(labels, backupLabel.timeout, maxDurationMs) ?? defaultRunTimeoutMs,
     ...(schedule && { schedule }),
     ...(verify && { verify }),
@@ -103,7 +128,6 @@ const policyCache = new WeakMap<ServiceSpec, BackupPolicy | undefined>();
  * invalid.
  */
 export function getBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
-  if (spec.Labels[backupLabel.to] === undefined) return undefined;
   if (policyCache.has(spec)) return policyCache.get(spec);
   try {
     policyCache.set(spec, parseBackupPolicy(spec));
@@ -111,14 +135,6 @@ export function getBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
     policyCache.set(spec, undefined); // Ignore the error here, because `findServiceBackupProblems` reports it.
   }
   return policyCache.get(spec);
-}
-
-/** Throws PRECONDITION if the service has no backup labels, and INVALID if they are invalid. */
-export function requireBackupPolicy(spec: ServiceSpec): BackupPolicy {
-  const policy = parseBackupPolicy(spec);
-  if (policy !== undefined) return policy;
-  const fix = `set the label ${backupLabel.to} to the name of a backup target`;
-  throw new SkeinError("PRECONDITION", { reason: `service ${spec.Name} has no backups: ${fix}` });
 }
 
 /**
@@ -135,25 +151,33 @@ export function getBackupOverdueTime(
   return secondRunTime === undefined ? undefined : secondRunTime + hourMs;
 }
 
-function requireEligibleService(spec: ServiceSpec): void {
-  const subject = `label ${backupLabel.to}`;
+/** Throws INVALID with a message that starts with `subject`. */
+export function requireEligibleService(spec: ServiceSpec, subject: string): void {
+  const reason = findIneligibility(spec);
+  if (reason !== undefined) throw invalid(`${subject}: ${reason}`);
+}
+
+function findIneligibility(spec: ServiceSpec): string | undefined {
   const mode = getMode(spec.Mode);
-  if (mode.kind !== "replicated") throw invalid(`${subject}: only replicated services can be backed up`);
-  if (mode.replicas > maxReplicas)
-    throw invalid(`${subject}: a service with backups can have at most ${maxReplicas} replicas`);
-  if (spec.Labels[volumeAffinityLabel] === "off")
-    throw invalid(`${subject} cannot be combined with ${volumeAffinityLabel}=off`);
-  requireSafeStackName(spec, subject);
+  if (mode.kind !== "replicated") return "only replicated services can be backed up";
+  if (mode.replicas > maxReplicas) return `a service with backups can have at most ${maxReplicas} replicas`;
+  if (spec.Labels[volumeAffinityLabel] === "off") return `backups cannot be combined with ${volumeAffinityLabel}=off`;
+  return findUnsafeStackName(spec);
 }
 
 /**
  * Checks that the stack name can be used in a repository path. Throws INVALID with a message that starts with
  * `subject`.
  */
-export function requireSafeStackName({ Labels }: SharedSpec, subject: string): void {
+export function requireSafeStackName(spec: SharedSpec, subject: string): void {
+  const reason = findUnsafeStackName(spec);
+  if (reason !== undefined) throw invalid(`${subject}: ${reason}`);
+}
+
+function findUnsafeStackName({ Labels }: SharedSpec): string | undefined {
   const stack = Labels[stackLabel];
-  if (stack !== undefined && !isSafeRepositoryName(stack))
-    throw invalid(`${subject}: the stack name may contain only letters, digits, "_", "." and "-"`);
+  if (stack === undefined || isSafeRepositoryName(stack)) return undefined;
+  return 'the stack name may contain only letters, digits, "_", "." and "-"';
 }
 
 type BackupCommandSettings = Pick<BackupPolicy, "mode" | "command" | "restoreCommand" | "verifyCommand">;
@@ -231,11 +255,13 @@ export function findUnmatchedSource(spec: ServiceSpec, volumes: readonly Mounted
   );
 }
 
-function parseCron(labels: Labels, label: string): Cron | undefined {
-  const expression = labels[label]?.trim();
-  if (expression === undefined) return undefined;
+function parseCron(labels: Labels, label: string, defaultExpression: string): Cron | undefined {
+  const expression = labels[label]?.trim() ?? defaultExpression;
+  if (expression === "off") return undefined;
   const cron = { expression, timezone: labels[backupLabel.timezone] ?? "UTC" };
-  validateCron(cron, `label ${label}`, `label ${backupLabel.timezone}`);
+  // Every service has the default schedules, and a validation is slow.
+  if (label in labels || backupLabel.timezone in labels)
+    validateCron(cron, `label ${label}`, `label ${backupLabel.timezone}`);
   return cron;
 }
 

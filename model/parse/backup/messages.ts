@@ -10,7 +10,7 @@ import {
   type TargetCredentials,
   type TargetKind,
 } from "../../backup/target.ts";
-import { isSafeRepositoryName } from "../../labels/features/backups.ts";
+import { defaultSchedule, isSafeRepositoryName } from "../../labels/features/backups.ts";
 import { validateCron } from "../../labels/schedule.ts";
 import { outsideDataList } from "../outside-data.ts";
 import {
@@ -48,6 +48,7 @@ const targetRequest = objectSchema<TargetRequest>(
       },
       { defaults: {} },
     ),
+    Default: keepZero(flag),
     ClusterSchedule: keepZero(settingField),
     ClusterKeep: keepZero(settingField),
     CreateRepository: settingField,
@@ -79,13 +80,16 @@ export function applyTargetRequest(request: TargetRequest, before: TargetSetting
     throw badRequest("invalid Key: specify an age secret key, which starts with AGE-SECRET-KEY-1");
   const kind = getTargetKind(url);
   const existingCredentials = before !== undefined && getTargetKind(before.url) === kind ? before.credentials : {};
-  const clusterState = parseClusterState(request, before?.clusterState);
+  const isDefault = request.Default ?? before?.isDefault === true;
+  const initialState = isDefault && before?.isDefault !== true ? { schedule: defaultSchedule } : undefined;
+  const clusterState = parseClusterState(request, before?.clusterState ?? initialState);
   if (request.AllowLocal === true && kind !== "directory")
     throw badRequest("AllowLocal applies only to directory targets: remove it");
   const allowsLocal = request.AllowLocal ?? (url === before?.url && before.allowsLocal === true);
   return {
     url,
     key,
+    ...(isDefault && { isDefault }),
     ...(allowsLocal && { allowsLocal }),
     credentials: parseCredentials(request, kind, existingCredentials),
     ...(clusterState && { clusterState }),
@@ -139,7 +143,7 @@ function parseCredentials(
 
 function parseClusterState(request: TargetRequest, before?: ClusterStatePolicy): ClusterStatePolicy | undefined {
   const schedule = (request.ClusterSchedule ?? before?.schedule ?? "").trim();
-  if (schedule === "") {
+  if (schedule === "" || schedule === "off") {
     if (request.ClusterKeep) throw badRequest("ClusterKeep requires ClusterSchedule");
     return undefined;
   }

@@ -8,6 +8,7 @@ import type { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { DirectoryInfo, DirectoryQuery } from "../../../model/backup/directory.ts";
 import type { BackupJobItem, JobPoll, JobReport, Snapshot, SnapshotQuery } from "../../../model/backup/job.ts";
+import { longPauseChoices } from "../../../model/backup/job.ts";
 import type { RepositoryAccess } from "../../../model/backup/target.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import {
@@ -109,7 +110,7 @@ export class BackupRunner {
     this.#store = new BackupStore(options.directory);
     this.#leases = new PauseLeases(options.engine, this.#store, {
       purpose: "backup",
-      limitHint: "raise skein.backup.max-downtime, or back up a dump with skein.backup.command",
+      limitHint: longPauseChoices,
       queue: options.pauseQueue,
     });
   }

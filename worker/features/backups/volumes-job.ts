@@ -1,7 +1,7 @@
 import { sum } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import { awaitAll } from "../../../base/io/parallel.ts";
-import { completeTag, type VolumesJob } from "../../../model/backup/job.ts";
+import { completeTag, longPauseChoices, type VolumesJob } from "../../../model/backup/job.ts";
 import type { Engine, VolumeUser } from "../../engine/engine.ts";
 import { Semaphore } from "../../io/executor/semaphore.ts";
 import { waitForHealthChecks } from "../../io/volumes/health-gate.ts";
@@ -147,7 +147,7 @@ async function rehearsePause(
     if (ms <= maxMs * (passes.length === 1 ? 0.5 : livePassMargin)) return { passes, lastPassMs: ms };
     if (passes.length === maxLivePasses)
       throw new Error(
-        `the backup would pause the task for about ${formatWaitTime(ms)}, which exceeds the limit of ${formatWaitTime(maxMs)}, so the task was not paused: raise skein.backup.max-downtime, or back up a dump with skein.backup.command`,
+        `the backup would pause the task for about ${formatWaitTime(ms)}, which exceeds the limit of ${formatWaitTime(maxMs)}, so the task was not paused: ${longPauseChoices}`,
       );
   }
 }

@@ -2,11 +2,12 @@ import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import { times } from "../../../../base/limit.ts";
+import { findBackupTarget, requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import type { Snapshot } from "../../../../model/backup/job.ts";
 import type { BackupTarget } from "../../../../model/backup/target.ts";
 import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { backupLabel, requireSafeStackName } from "../../../../model/labels/features/backups.ts";
+import { requireSafeStackName } from "../../../../model/labels/features/backups.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { backupListQuery } from "../../../../model/parse/node-queries.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
@@ -22,14 +23,11 @@ export function findTarget(view: View, name: string): BackupTarget {
   return target;
 }
 
-/** Returns the requested backup target. The default is the target named in the service's labels. */
+/** Returns the requested backup target. The default is the service's target. */
 export function selectTarget(view: View, service: Service, requested: string | undefined): BackupTarget {
   const { spec } = getServingService(service);
   requireSafeStackName(spec, `service ${spec.Name} cannot have backups`);
-  const name = requested ?? spec.Labels[backupLabel.to];
-  if (name !== undefined) return findTarget(view, name);
-  const reason = `service ${spec.Name} has no label ${backupLabel.to}: set the label, or specify a target`;
-  throw new SkeinError("PRECONDITION", { reason });
+  return findTarget(view, requested ?? findBackupTarget(view, spec) ?? requireBackupPolicy(view, spec).target);
 }
 
 export function supportsBackups(manager: ManagerBackend, nodeId: NodeId): boolean {

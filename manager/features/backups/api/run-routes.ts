@@ -1,6 +1,7 @@
 import { precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
+import { requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
 import {
   findDefaultBackup,
@@ -11,7 +12,7 @@ import {
 } from "../../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { backupLabel, requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
+import { backupLabel } from "../../../../model/labels/features/backups.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
@@ -73,7 +74,7 @@ function toRunResponse({ id, warnings }: CommandResult): RunResponse {
 export async function handleVerify(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = readRunRequest(call, ["Slot", "Backup", "From", "Target"]);
   const service = findRestoredService(manager.view(), call);
-  const { verifyCommand } = requireBackupPolicy(service.spec);
+  const { verifyCommand } = requireBackupPolicy(manager.view(), service.spec);
   const target = selectTarget(manager.view(), service, request.Target);
   const slots = selectBackupSlots(manager.view(), service, request.Slot);
   const listing = await listServiceBackups(manager, { target, service, from: request.From }, call);

@@ -3,7 +3,7 @@ import { SkeinError } from "../../../../base/error.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import type { BackupCondition, BackupList, BackupStatus, RunSummary } from "../../../../model/backup/api.ts";
 import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
-import { formatRetention } from "../../../../model/backup/retention.ts";
+import { defaultRetention, formatRetention } from "../../../../model/backup/retention.ts";
 import {
   type BackupRun,
   type BackupSchedule,
@@ -14,7 +14,7 @@ import {
 } from "../../../../model/backup/run.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
-import { backupLabel, getBackupPolicy } from "../../../../model/labels/features/backups.ts";
+import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
@@ -27,6 +27,7 @@ import { requireRole } from "../../../authz/rbac/routes.ts";
 import { isNodeLost } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";
 import { listExpiredSnapshots, rejectSuspendedPruning } from "../control/prune.ts";
+import { findScheduledTarget } from "../covered-services.ts";
 import { listKnownRepositories } from "../known-repositories.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../problems.ts";
 import {
@@ -58,7 +59,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
   const serviceStatuses = services.flatMap((service) => {
     const { spec } = getServingService(service);
     const { Name, Labels } = spec;
-    const [target, policy] = [Labels[backupLabel.to], getBackupPolicy(spec)];
+    const [target, policy] = [findScheduledTarget(view, service), getBackupPolicy(spec)];
     if (target === undefined) return [];
     return buildResponse<BackupStatus>({
       Service: Name,
@@ -66,7 +67,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
       Target: target,
       Mode: policy?.mode,
       Schedule: policy?.schedule?.expression,
-      Keep: policy?.keep && formatRetention(policy.keep),
+      Keep: policy && formatRetention(policy.keep ?? defaultRetention),
       Volumes: policy?.sources,
       ...describeSchedule(view, view.backupSchedule(service.id), findServiceBackupProblems(view, service, now)),
     });
@@ -81,7 +82,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
       Target: target.id,
       Mode: undefined,
       Schedule: target.clusterState?.schedule,
-      Keep: target.clusterState?.keep,
+      Keep: target.clusterState?.keep ?? formatRetention(defaultRetention),
       Volumes: undefined,
       ...describeSchedule(view, schedule, findClusterBackupProblems(view, target, now)),
     });

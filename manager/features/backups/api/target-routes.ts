@@ -2,17 +2,17 @@ import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { TargetSummary } from "../../../../model/backup/api.ts";
 import type { TargetSettings } from "../../../../model/backup/command.ts";
+import { findDefaultTarget } from "../../../../model/backup/coverage.ts";
 import type { DirectoryInfo, StorageByNode } from "../../../../model/backup/directory.ts";
 import { clusterRepositoryPath, getTargetKind } from "../../../../model/backup/target.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { backupLabel } from "../../../../model/labels/features/backups.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { applyTargetRequest, parseTargetName, parseTargetRequest } from "../../../../model/parse/backup/messages.ts";
-import { getServingService } from "../../../../model/release/hold.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { listVisibleServices } from "../../../api/rows.ts";
+import { findScheduledTarget } from "../covered-services.ts";
 import { createSnapshotLister } from "../io/repository.ts";
 import { allRepositories, isLocalDirectory, listKnownRepositories } from "../known-repositories.ts";
 import { inspectDirectories } from "./directories.ts";
@@ -24,15 +24,13 @@ export function backupTargetRoutes(): readonly ClusterRoute[] {
 
 async function listTargets(rows: ReadBackend): Promise<ApiResponse> {
   const view = rows.view();
-  const servicesByTarget = Map.groupBy(
-    listVisibleServices(view),
-    (service) => getServingService(service).spec.Labels[backupLabel.to],
-  );
+  const servicesByTarget = Map.groupBy(listVisibleServices(view), (service) => findScheduledTarget(view, service));
   const targets = [...view.backupTargets()].map(
-    ({ id, url, clusterState, allowsLocal, meta }): TargetSummary => ({
+    ({ id, url, clusterState, allowsLocal, isDefault = false, meta }): TargetSummary => ({
       Name: id,
       Kind: getTargetKind(url),
       URL: url,
+      Default: isDefault,
       ...(clusterState && { ClusterSchedule: clusterState.schedule }),
       ...(clusterState?.keep !== undefined && { ClusterKeep: clusterState.keep }),
       ...(allowsLocal && { AllowLocal: true }),
@@ -49,7 +47,10 @@ async function listTargets(rows: ReadBackend): Promise<ApiResponse> {
 export async function handleAddTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = parseTargetRequest(readJson(call));
   const id = parseTargetName(request);
-  const target = applyTargetRequest(request, undefined);
+  const target = applyTargetRequest(
+    { Default: findDefaultTarget(manager.view()) === undefined, ...request },
+    undefined,
+  );
   // Imported on first use, because the cryptography library would increase the memory usage of every idle node.
   await (await import("../../../api/cluster-backup/archive.ts")).getRecipient(target.key);
   const isNew = manager.view().backupTarget(id) === undefined;

@@ -73,7 +73,11 @@ test("does not restore into a volume that the service mounted after the request"
 });
 
 test("does not give a scheduled verification a volume outside the stack that the service no longer mounts", () => {
-  const simulation = new Simulation().deploy("label=com.docker.stack.namespace=shop", "skein.backup.verify=@daily");
+  const simulation = new Simulation().deploy(
+    "label=com.docker.stack.namespace=shop",
+    "skein.backup.verify=@daily",
+    "skein.backup.schedule=off",
+  );
   simulation.backUp();
   simulation.settle().update("volume=shop_data:/data", "skein.backup.verify-command=cat");
   const verification = simulation.wait(dayMs).runs.find(({ kind }) => kind === "verify");

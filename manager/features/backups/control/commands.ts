@@ -265,13 +265,15 @@ function describeTargetChanges(
   command: BackupCommand & { kind: "addBackupTarget" | "updateBackupTarget" },
   { before }: RowChange<"backupTarget">,
 ): readonly string[] {
-  const { url, credentials, clusterState, allowsLocal } = command.target;
+  const { url, credentials, clusterState, allowsLocal, isDefault } = command.target;
   const created = command.kind === "updateBackupTarget" ? command.createRepository : undefined;
-  const schedule = clusterState === undefined ? "off" : `${clusterState.schedule}, keep ${clusterState.keep ?? "all"}`;
+  const schedule =
+    clusterState === undefined ? "off" : `${clusterState.schedule}, keep ${clusterState.keep ?? "default"}`;
   return [
     ...(before?.url === url ? [] : [`url ${url}`]),
     ...(before === undefined || isSame(before.credentials, credentials) ? [] : ["credentials"]),
     ...(isSame(before?.clusterState, clusterState) ? [] : [`cluster state ${schedule}`]),
+    ...(before?.isDefault === isDefault ? [] : [`default ${isDefault === true}`]),
     ...(before?.allowsLocal === allowsLocal ? [] : [`allow local ${allowsLocal === true}`]),
     ...(created === undefined ? [] : [`create repository ${created}`]),
   ];

@@ -1,6 +1,7 @@
 import { SkeinError } from "../../../../base/error.ts";
 import type { JobReport } from "../../../../model/backup/job.ts";
 import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
+import { hasBackupSettings } from "../../../../model/labels/features/backups.ts";
 import {
   describeMissingData,
   describeOutsideData,
@@ -34,7 +35,11 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
   const missingData = omitIgnoredData(outsideData, spec);
   const dataWarning = missingData.length > 0 && describeMissingData(missingData, spec);
   // A dump contains the database wherever its files are stored, so it is always worth keeping.
-  const isRequired = run.job?.spec.kind === "volumes" && draft.backupSchedule(run.service?.id ?? "")?.requiresAllData;
+  // So is a default backup, whose alert then names the missing data.
+  const isRequired =
+    run.job?.spec.kind === "volumes" &&
+    hasBackupSettings(spec.Labels) &&
+    draft.backupSchedule(run.service?.id ?? "")?.requiresAllData;
   if (dataWarning !== false && isRequired === true && missingData.some(isCertain))
     throw new SkeinError("PRECONDITION", { reason: dataWarning });
   if (run.job?.spec.kind === "restore") requireRestorableData(run, missingData, spec);

@@ -2,14 +2,15 @@ import type { Instant } from "../../../../base/clock.ts";
 import { precondition, SkeinError } from "../../../../base/error.ts";
 import { asId } from "../../../../base/id.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
+import { findBackupTarget, requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import { isOutOfSpace, type Snapshot } from "../../../../model/backup/job.ts";
-import { parseRetention, type Retention } from "../../../../model/backup/retention.ts";
+import { keepAll, parseRetention, type Retention } from "../../../../model/backup/retention.ts";
 import { type BackupRun, getRunSubject, getScheduleId, type RunSubject } from "../../../../model/backup/run.ts";
 import { selectExpiredSnapshots } from "../../../../model/backup/stored-backup.ts";
 import { getConfirmedTime, getTimeIfClockWasBehind } from "../../../../model/cluster/clock-jump.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
-import { backupLabel, getBackupPolicy, requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
+import { backupLabel, getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import { requireRow } from "../../../control/check.ts";
 import type { Draft } from "../../../store/draft.ts";
@@ -57,16 +58,15 @@ function planPruneRuns(draft: Draft, run: NewRun): readonly NewRun[] {
 }
 
 /**
- * Prunes every repository of a full target that has a retention policy. The space may be used by another service, whose
+ * Prunes every repository of a full target. The space may be used by another service, whose
  * next successful backup would normally remove it.
  */
 export function pruneFullTarget(draft: Draft, failed: BackupRun, context: RunContext): void {
   const { target } = failed;
   queuePruning(draft, failed, context);
-  for (const { id, target: other, keep, slots } of [...draft.all("backupSchedule")]) {
+  for (const { id, target: other, slots } of [...draft.all("backupSchedule")]) {
     const hasBackups = Object.values(slots).some(({ lastGoodAt }) => lastGoodAt !== undefined);
-    if (other !== target || keep === undefined || !hasBackups || id === getScheduleId(failed.service?.id, target))
-      continue;
+    if (other !== target || !hasBackups || id === getScheduleId(failed.service?.id, target)) continue;
     const service = draft.service(asId(id));
     queuePruning(draft, getRunSubject(target, service && getServingService(service)), context);
   }
@@ -79,7 +79,7 @@ export function requestPruning(
 ): CommandResult {
   const service =
     command.kind === "pruneBackups" ? getServingService(requireRow(draft, "service", command.id)) : undefined;
-  const { id: target } = requireTarget(draft, service ? requireBackupPolicy(service.spec).target : command.id);
+  const { id: target } = requireTarget(draft, service ? requireBackupPolicy(draft, service.spec).target : command.id);
   const subject = getRunSubject(target, service);
   rejectSuspendedPruning(draft);
   const run: NewRun = { ...subject, kind: "prune", slot: 0, ...(command.includesRecent && { includesRecent: true }) };
@@ -87,10 +87,8 @@ export function requestPruning(
   const duplicate = listUnfinishedRuns(draft).find((other) => other.isScheduled !== true && isSameWork(other, run));
   if (duplicate !== undefined)
     throw new SkeinError("CONFLICT", { reason: `prune ${duplicate.id} is in progress: wait for it, or cancel it` });
-  const warnings =
-    getRetention(draft, subject) === undefined ? [`no backup expires without ${getKeepSetting(subject)}`] : [];
   const ids = planPruneRuns(draft, run).map((each) => queueRun(draft, each, context).id);
-  return { id: ids.join(","), warnings };
+  return { id: ids.join(","), warnings: [] };
 }
 
 export function rejectSuspendedPruning(view: View): void {
@@ -180,14 +178,16 @@ function mayHaveUnusedData(draft: Draft, { service, target }: RunSubject): boole
   );
 }
 
+/** Returns undefined for the default retention. Keeps all backups in a target that the service no longer uses. */
 function getRetention(view: View, { service: subject, target }: RunSubject): Retention | undefined {
   if (subject === undefined) {
     const keep = view.backupTarget(target)?.clusterState?.keep;
     return keep === undefined ? undefined : parseRetention(keep, "ClusterKeep");
   }
   const service = view.service(subject.id);
-  const policy = service && getBackupPolicy(getServingService(service).spec);
-  return policy?.target === target ? policy.keep : undefined;
+  const spec = service && getServingService(service).spec;
+  const policy = spec && findBackupTarget(view, spec) === target ? getBackupPolicy(spec) : undefined;
+  return policy === undefined ? keepAll : policy.keep;
 }
 
 function getKeepSetting({ service }: RunSubject): string {

@@ -1,9 +1,9 @@
 import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
+import { requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
 import { type BackupRun, getRunSubject, isUnfinished } from "../../../../model/backup/run.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
-import { requireBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { admit, describeConflict, describeProgress, type Request } from "../../../../model/operation/overlap.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
@@ -38,7 +38,7 @@ export function backUpService(
   const service = getServingService(requireRow(draft, "service", command.id));
   if (findPreview(draft, service.spec.Labels) !== undefined)
     throw precondition(`service ${service.spec.Name} belongs to a preview, and previews have no backups`);
-  const policy = requireBackupPolicy(service.spec);
+  const policy = requireBackupPolicy(draft, service.spec);
   requireTarget(draft, policy.target);
   const runs = selectBackupSlots(draft, service, command.slot).map((slot): NewRun => {
     requireAdmission(draft, service, { kind: "backup", slot });
@@ -60,7 +60,7 @@ export function verifyBackups(
   context: Context,
 ): CommandResult {
   const service = getServingService(requireRow(draft, "service", id));
-  requireBackupPolicy(service.spec);
+  requireBackupPolicy(draft, service.spec);
   requireTarget(draft, target);
   const runs = backups.map((backup): NewRun => {
     if (!dumpsPrimary(service.spec)) selectSlots(draft, service, backup.slot);

@@ -28,7 +28,9 @@ function withBackup(...options: readonly string[]): Simulation {
 
 describe("schedules", () => {
   test("keeps the backups that the retention policy selects, and limits the run history", () => {
-    const simulation = new Simulation().deploy(daily, "skein.backup.keep=2d/2w", stopMode).wait(15 * dayMs);
+    const simulation = new Simulation()
+      .deploy(daily, "skein.backup.keep=2d/2w", "skein.backup.verify=off", stopMode)
+      .wait(15 * dayMs);
     expect(listDays(simulation)).toEqual(["2026-03-17", "2026-03-16", "2026-03-15"]);
     // The snapshots from the first pass of each backup have been pruned too.
     expect(simulation.target.snapshots).toHaveLength(6);
@@ -54,7 +56,9 @@ describe("schedules", () => {
   });
 
   test("prunes no backup while a clock jump is unconfirmed", () => {
-    const simulation = new Simulation().deploy(daily, "skein.backup.keep=2d").wait(2 * dayMs);
+    const simulation = new Simulation()
+      .deploy(daily, "skein.backup.keep=2d", "skein.backup.verify=off")
+      .wait(2 * dayMs);
     const before = listDays(simulation);
     jumpClock(simulation.leader, 365 * dayMs);
     simulation.changeLeader();

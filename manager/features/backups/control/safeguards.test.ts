@@ -358,7 +358,7 @@ describe("verification", () => {
   });
 
   test("requires the last good backup when a scheduled verification finds only an older backup", () => {
-    const simulation = withBackup("skein.backup.verify=@daily");
+    const simulation = withBackup("skein.backup.verify=@daily", "skein.backup.schedule=off");
     const { snapshots } = simulation.target;
     const olderSnapshots = [...snapshots];
     simulation.wait(hourMs).backUp();

@@ -1,4 +1,5 @@
 import { type Instant, never } from "../../../../base/clock.ts";
+import { findDefaultTarget } from "../../../../model/backup/coverage.ts";
 import { formatRetention } from "../../../../model/backup/retention.ts";
 import { type BackupSchedule, getRunSubject, getScheduleId, type SlotStatus } from "../../../../model/backup/run.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
@@ -8,13 +9,15 @@ import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import { findPreview } from "../../../../model/stack/preview.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { findScheduledTarget } from "../covered-services.ts";
 import { listBackupSlots } from "../primary.ts";
 import { queuePruning } from "./prune.ts";
 import { findDuplicateRun, findLastVerification, listUnfinishedRuns, queueRun, type RunContext } from "./runs.ts";
 
 /**
- * The subject of a backup schedule. This is either a service with backup labels, or the cluster state on one backup
+ * The subject of a backup schedule. This is either a service with backups, or the cluster state on one backup
  * target.
  */
 interface ScheduleSubject {
@@ -47,10 +50,14 @@ export function advanceSchedules(draft: Draft, context: RunContext): Instant {
 }
 
 function listScheduleSubjects(draft: Draft): readonly ScheduleSubject[] {
-  const serviceSubjects = draft.find("service", "trait", "backedUp").flatMap((service): readonly ScheduleSubject[] => {
-    const policy = getBackupPolicy(getServingService(service).spec);
-    if (policy === undefined) return [];
-    const { target, schedule: backup, verify } = policy;
+  const services =
+    findDefaultTarget(draft) === undefined ? draft.find("service", "trait", "backedUp") : [...draft.services()];
+  const serviceSubjects = services.flatMap((service): readonly ScheduleSubject[] => {
+    const { spec } = getServingService(service);
+    const [target, policy] = [findScheduledTarget(draft, service), getBackupPolicy(spec)];
+    if (target === undefined || policy === undefined) return [];
+    // A preview names a target only to restore from it.
+    const { schedule: backup, verify } = findPreview(draft, spec.Labels) === undefined ? policy : {};
     return [
       {
         target,
@@ -149,6 +156,9 @@ function queueScheduledRuns(
   context: RunContext,
 ): void {
   for (const slot of slots) {
+    // A prune normally follows each good backup. Backups that keep failing would fill the target with partial data.
+    if (kind === "verify" && known[slot]?.failures?.backup !== undefined)
+      queuePruning(draft, getRunSubject(target, service), context);
     // Skip verification if the replica has no backup yet. The backup age alert already reports that case.
     if (kind === "verify" && known[slot]?.lastGoodAt === undefined) continue;
     const run = { ...getRunSubject(target, service), kind, slot, isScheduled: true } as const;

@@ -1,6 +1,7 @@
 import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
+import { findBackupTarget } from "../../../../model/backup/coverage.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
 import { formatTags } from "../../../../model/backup/stored-backup.ts";
 import type { View } from "../../../../model/cluster/view.ts";
@@ -42,7 +43,7 @@ export function isObsolete(view: View, run: BackupRun): boolean {
   if (service === undefined || policy === undefined) return true;
   const slots = [...listBackupSlots(view, service), ...(run.kind === "verify" ? listSlots(view, service) : [])];
   if (run.kind !== "prune" && !slots.includes(run.slot)) return true;
-  return run.kind !== "verify" && policy.target !== run.target;
+  return run.kind !== "verify" && findBackupTarget(view, service.spec) !== run.target;
 }
 
 /** Returns the run that must end before this run can start. */
@@ -114,7 +115,11 @@ export function startRun(
   } else if (replica === undefined) {
     const { id: clusterId = "", generation } = draft.cluster() ?? {};
     const description = { id: run.id, clusterId, generation: generation?.number, slot: 0, time: now };
-    const tags = formatTags({ ...description, ...(run.isScheduled && { isScheduled: true }) }, { partCount: 1 });
+    const hasDefaultKeep = draft.backupTarget(run.target)?.clusterState?.keep === undefined;
+    const tags = formatTags(
+      { ...description, ...(run.isScheduled && { isScheduled: true }), ...(hasDefaultKeep && { hasDefaultKeep }) },
+      { partCount: 1 },
+    );
     assignJob(draft, run, "store", { kind: "state", tags, expects: getRepositoryExpectation(draft, run) });
   } else if (run.kind !== "backup") {
     startRestoreJob(draft, run, replica);

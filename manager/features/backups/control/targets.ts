@@ -2,11 +2,11 @@ import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import { invalid, precondition, SkeinError } from "../../../../base/error.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
-import type { BackupRun, SlotStatus } from "../../../../model/backup/run.ts";
+import { type BackupRun, hasGoodBackup, type SlotStatus } from "../../../../model/backup/run.ts";
 import { type BackupTarget, getTargetKind } from "../../../../model/backup/target.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
-import { backupLabel } from "../../../../model/labels/features/backups.ts";
+import { backupLabel, isBackupOff } from "../../../../model/labels/features/backups.ts";
 import { listActiveSpecs } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
@@ -14,6 +14,7 @@ import { isSame } from "../../../../model/service/spec-equality.ts";
 import { done } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { findScheduledTarget } from "../covered-services.ts";
 import {
   allRepositories,
   getScheduleRepository,
@@ -35,6 +36,7 @@ export function addTarget(
   if ([...draft.backupTargets()].length >= maxBackupTargets)
     throw invalid(`the limit of ${maxBackupTargets} backup targets has been reached: remove a target first`);
   rejectSharedUrl(draft, id, target.url);
+  if (target.isDefault) clearDefault(draft);
   draft.put("backupTarget", { ...target, id, meta: newMeta(now), repositories: [], nodes });
   return { id, warnings: [] };
 }
@@ -51,14 +53,20 @@ export function updateTarget(
     rejectSharedUrl(draft, id, target.url);
     rejectUnfinishedRuns(draft, id);
   }
+  if (target.isDefault) clearDefault(draft);
   draft.put("backupTarget", {
-    ...omit(before, ["clusterState", "allowsLocal"]),
+    ...omit(before, ["clusterState", "allowsLocal", "isDefault"]),
     ...target,
     ...(url !== target.url && { nodes }),
   });
   const forgottenPath = url === target.url ? createRepository : allRepositories;
   if (forgottenPath !== undefined) forgetRepository(draft, id, forgottenPath, now);
   return url === target.url ? done : { warnings: ["existing backups are not copied to the new URL"] };
+}
+
+function clearDefault(draft: Draft): void {
+  for (const target of [...draft.backupTargets()])
+    if (target.isDefault) draft.put("backupTarget", omit(target, ["isDefault"]));
 }
 
 /** Allows the next backup to create the repository, and discards the times of the backups that it contained. */
@@ -136,6 +144,13 @@ export function removeTarget(draft: Draft, id: string): CommandResult {
     throw precondition(
       `backup target ${id} is in use by service ${dependentService.spec.Name}: change its ${backupLabel.to} label`,
     );
+  const covered = [...draft.services()].find(
+    (service) => hasGoodBackup(draft.backupSchedule(service.id)) && findScheduledTarget(draft, service) === id,
+  );
+  if (covered !== undefined)
+    throw precondition(
+      `backup target ${id} is the default target, and has the backups of service ${covered.spec.Name}: make another target the default, or end these backups with "skein backup target update --default=false ${id}"`,
+    );
   rejectUnfinishedRuns(draft, id);
   draft.drop("backupTarget", id);
   return done;
@@ -152,7 +167,7 @@ export function requireTarget(draft: Draft, name: string): BackupTarget {
  * backups.
  */
 export function rejectUnknownTarget(draft: Draft, { Labels }: ServiceSpec, service: Service | undefined): void {
-  const name = Labels[backupLabel.to];
+  const name = isBackupOff(Labels) ? undefined : Labels[backupLabel.to];
   if (name === undefined || name === service?.spec.Labels[backupLabel.to] || draft.backupTarget(name)) return;
   const fix = `an admin can create it with "skein backup target add ${name} URL"`;
   throw invalid(`label ${backupLabel.to}: backup target ${name} does not exist; ${fix}`);

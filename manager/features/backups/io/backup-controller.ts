@@ -1,4 +1,7 @@
-import { backupLabel } from "../../../../model/labels/features/backups.ts";
+import { asId } from "../../../../base/id.ts";
+import { findDefaultTarget } from "../../../../model/backup/coverage.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { hasBackupSettings } from "../../../../model/labels/features/backups.ts";
 import { type Controller, type LeaderPort, planLazily } from "../../../io/controller/controller.ts";
 
 /**
@@ -15,9 +18,9 @@ export function createBackupController(port: LeaderPort): Controller {
       // An unfinished run may be waiting for any task, node or volume.
       if (table === "backupRun" || table === "cluster" || port.view().has("backupRun", "state", "unfinished"))
         return true;
-      return (
-        table === "service" && (row?.spec.Labels[backupLabel.to] !== undefined || !!port.view().backupSchedule(id))
-      );
+      if (table === "service") return hasBackupSettings(row?.spec.Labels ?? {}) || hasData(port.view(), id);
+      // A service's first file starts its default backups.
+      return (table === "replica" || table === "volume") && findDefaultTarget(port.view()) !== undefined;
     },
     plan: planLazily(
       (view) => [...view.backupTargets(), ...view.all("backupSchedule")].length > 0,
@@ -28,4 +31,9 @@ export function createBackupController(port: LeaderPort): Controller {
       },
     ),
   };
+}
+
+function hasData(view: View, serviceId: string): boolean {
+  const replicas = [...view.replicasOf(asId(serviceId))];
+  return view.backupSchedule(serviceId) !== undefined || replicas.some(({ mounts }) => mounts.length > 0);
 }

@@ -1,5 +1,5 @@
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
-import { backupLabel } from "../../../../model/labels/features/backups.ts";
+import { hasBackupSettings } from "../../../../model/labels/features/backups.ts";
 import { isDatabaseService } from "../../../../model/service/database-service.ts";
 import { describeKeptSettings, keepSettings } from "../../../../model/service/kept-settings.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
@@ -57,7 +57,7 @@ export function* chooseSpecs(view: IndexedView, target: Deploy, options: Restore
     const data = isFree(name) ? state.findData(name) : undefined;
     const older = recorded.get(name) ?? (data && findOlderSpec(data, recorded, (other) => state.wasServing(other)));
     if (older === undefined) {
-      if (data === undefined || !added.includes(name) || !(isDatabaseService(data) || backupLabel.to in data.Labels))
+      if (data === undefined || !added.includes(name) || !(isDatabaseService(data) || hasBackupSettings(data.Labels)))
         return;
       details.push(`service ${name} is not removed, because it has data`);
       return leave(name, data);

@@ -12,15 +12,10 @@ export type BackupSettings = Readonly<Record<Exclude<Key, "mode">, string>> & { 
 /** Pairs of a label and its new value. The value undefined removes the label. */
 type LabelChanges = readonly (readonly [label: string, value: string | undefined])[];
 
-/**
- * Reads the form values from the labels. If backups are not set up yet, the default is a daily backup to the default
- * target.
- */
-export function readSettings(labels: Labels, defaultTarget: string): BackupSettings {
+export function readSettings(labels: Labels): BackupSettings {
   const values = Object.fromEntries(keys.map((key) => [key, labels[backupLabel[key]] ?? ""]));
-  const defaults = values["to"] === "" && { to: defaultTarget, schedule: "@daily", keep: "7d/4w/6m" };
   // The cast is safe, because every key has a value, and the managers have validated the mode.
-  return { ...values, ...defaults, mode: values["mode"] || getDefaultMode(values["command"]) } as BackupSettings;
+  return { ...values, mode: values["mode"] || getDefaultMode(values["command"]) } as BackupSettings;
 }
 
 function getDefaultMode(command = ""): BackupMode {
@@ -43,7 +38,7 @@ export function getLabelChanges(labels: Labels, settings: BackupSettings): Label
   };
   return keys.flatMap((key) => {
     const label = backupLabel[key];
-    const value = settings.to === "" || desiredValues[key].trim() === "" ? undefined : desiredValues[key];
+    const value = desiredValues[key].trim() === "" ? undefined : desiredValues[key];
     return value === labels[label] ? [] : [[label, value] as const];
   });
 }

@@ -20,6 +20,9 @@ const modeOptions: readonly { readonly value: BackupMode; readonly label: string
   { value: "live", label: "Copy while the task runs" },
 ];
 
+/** No target can have this name. */
+const offOption = "-";
+
 /** Edits the `skein.backup.*` labels of a service. */
 export function BackupSettingsDialog({
   service,
@@ -33,7 +36,7 @@ export function BackupSettingsDialog({
   const [edits, setEdits] = useState<Partial<BackupSettings>>({});
   const labels = inspected?.Spec.Labels ?? {};
   const names = targets.data?.map(({ Name }) => Name) ?? [];
-  const settings = { ...readSettings(labels, names[0] ?? ""), ...edits };
+  const settings = { ...readSettings(labels), ...edits };
   const isLoaded = inspected !== undefined && targets.data !== undefined;
   const changes = isLoaded ? getLabelChanges(labels, settings) : [];
   const flags = changes.flatMap(([label, value]) =>
@@ -60,7 +63,12 @@ export function BackupSettingsDialog({
       )}
       {isLoaded && (names.length > 0 || settings.to !== "") && (
         <>
-          <SettingFields settings={settings} targets={names} update={(part) => setEdits({ ...edits, ...part })} />
+          <SettingFields
+            settings={settings}
+            targets={names}
+            defaultTarget={targets.data?.find(({ Default }) => Default)?.Name}
+            update={(part) => setEdits({ ...edits, ...part })}
+          />
           {service.stack !== "" && (
             <p className="error warning">
               The next deploy of the stack {service.stack} overwrites these settings, unless you also add them to its
@@ -77,12 +85,13 @@ export function BackupSettingsDialog({
 interface SettingFieldsProps {
   readonly settings: BackupSettings;
   readonly targets: readonly string[];
+  readonly defaultTarget: string | undefined;
   readonly update: (part: Partial<BackupSettings>) => void;
 }
 
 /** The commands use text areas, because a single-line input would drop the line breaks of a script. */
-function SettingFields({ settings, targets, update }: SettingFieldsProps): ReactNode {
-  const { to, mode } = settings;
+function SettingFields({ settings, targets, defaultTarget, update }: SettingFieldsProps): ReactNode {
+  const { off, to, mode } = settings;
   const bind = (key: Exclude<keyof BackupSettings, "mode">) => ({
     value: settings[key],
     set: (value: string) => update({ [key]: value }),
@@ -91,11 +100,16 @@ function SettingFields({ settings, targets, update }: SettingFieldsProps): React
   const target = (
     <SelectField
       label="Target"
-      {...bind("to")}
-      options={[...options, { value: "", label: "None (turn backups off)" }]}
+      value={off === "" ? to : offOption}
+      set={(value) => update(value === offOption ? { off: "off" } : { off: "", to: value })}
+      options={[
+        { value: "", label: `Default (${defaultTarget ?? "none yet"})` },
+        ...options,
+        { value: offOption, label: "None (turn backups off)" },
+      ]}
     />
   );
-  if (to === "")
+  if (off !== "")
     return (
       <>
         {target}
@@ -109,12 +123,14 @@ function SettingFields({ settings, targets, update }: SettingFieldsProps): React
         <TextField
           label="Schedule"
           {...bind("schedule")}
-          hint="A cron expression, such as @daily or 0 3 * * *. Leave it empty to back up only on request."
+          placeholder="@daily"
+          hint="A cron expression, such as 0 3 * * *. Enter off to back up only on request."
         />
         <TextField
           label="Retention"
           {...bind("keep")}
-          hint="7d/4w/6m keeps 7 daily, 4 weekly and 6 monthly backups. Leave it empty to keep all backups."
+          placeholder="7d/4w/6m"
+          hint="7d/4w/6m keeps 7 daily, 4 weekly and 6 monthly backups. Enter all to keep all backups."
         />
       </div>
       <SelectField
@@ -156,7 +172,8 @@ function SettingFields({ settings, targets, update }: SettingFieldsProps): React
           <TextField
             label="Verification schedule"
             {...bind("verify")}
-            hint="A cron expression for test restores of the newest backup, such as @weekly."
+            placeholder="@weekly"
+            hint="A cron expression for test restores of the newest backup, or off."
           />
           <TextAreaField
             rows={2}

@@ -1,0 +1,118 @@
+import { expect, test } from "vitest";
+import { findBackups } from "../../../../model/backup/stored-backup.ts";
+import { findProblems } from "../../../api/overview/problem.ts";
+import { serviceSpec } from "../../../plan/scenario/spec.ts";
+import { createDraft } from "../../../store/draft.ts";
+import { chooseDefaultTarget } from "../../../store/migration/backup-target.ts";
+import { dayMs, Simulation, targetSettings } from "./test/simulation.ts";
+
+/** Creates the service db with data on w1, and with no backup label unless `options` has one. */
+function deploy(...options: readonly string[]): Simulation {
+  const simulation = new Simulation();
+  simulation.node("w1").volumes.set("data", 1);
+  simulation.settle().run({ kind: "createService", spec: serviceSpec("db", ["volume=data:/data", ...options]) });
+  return simulation.settle();
+}
+
+function setDefault(simulation: Simulation, isDefault = true): Simulation {
+  const version = simulation.state.backupTarget("offsite")?.meta.version ?? 0;
+  const target = { ...targetSettings, ...(isDefault && { isDefault }) };
+  simulation.run({ kind: "updateBackupTarget", id: "offsite", version, target });
+  return simulation.settle();
+}
+
+function listProblems({ state, leader }: Simulation): readonly string[] {
+  return findProblems(state, leader.now).flatMap(({ id, command }) => (/^(backup|verify)/.test(id) ? command : []));
+}
+
+function countRuns({ runs }: Simulation, kind: string): number {
+  return runs.filter((run) => run.kind === kind && run.state === "complete").length;
+}
+
+test("lists data without a default target as a problem, and then backs it up daily and verifies it weekly", () => {
+  const simulation = deploy().wait(2 * dayMs);
+  expect(listProblems(simulation)).toEqual(["skein backup target update --default offsite"]);
+  expect(simulation.runs).toEqual([]);
+  setDefault(simulation).wait(7 * dayMs);
+  expect([simulation.backups.length, countRuns(simulation, "verify")]).toEqual([7, 1]);
+  expect(listProblems(simulation)).toEqual([]);
+  simulation.restore("restoreService", "w1");
+  expect(countRuns(simulation.settle(), "restore")).toBe(1);
+});
+
+test.each([
+  ["skein.backup=off"],
+  ["skein.backup=off", "skein.backup.to=offsite"],
+  ["skein.volume-affinity=off"],
+  ["volume=data:/run/app"],
+  ["volume=data:/data:ro"],
+])("neither backs up nor reports a service with %s %s", (...options) => {
+  const simulation = deploy(...options);
+  expect(listProblems(simulation)).toEqual([]);
+  expect(setDefault(simulation).wait(2 * dayMs).runs).toEqual([]);
+});
+
+test("schedules a service that names only a target, unless its schedule is off", () => {
+  expect(deploy("skein.backup.to=offsite").wait(2 * dayMs).backups).toHaveLength(2);
+  expect(deploy("skein.backup.to=offsite", "skein.backup.schedule=off").wait(2 * dayMs).backups).toEqual([]);
+});
+
+test("removes only the backups that were made under the default retention", () => {
+  const simulation = setDefault(deploy("skein.backup.keep=all")).wait(20 * dayMs);
+  const older = simulation.backups.map(({ id }) => id);
+  expect(older).toHaveLength(20);
+  simulation.update("label=skein.backup.keep");
+  const ids = simulation.wait(40 * dayMs).backups.map(({ id }) => id);
+  expect(ids).toEqual(expect.arrayContaining(older));
+  // 7 days, 2 more weeks, and the end of March.
+  expect(ids.length - older.length).toBe(10);
+});
+
+test("backs up the cluster state under the default retention", () => {
+  const simulation = new Simulation();
+  const draft = createDraft(simulation.state);
+  chooseDefaultTarget(draft, 0);
+  const { meta, isDefault, clusterState } = draft.backupTarget("offsite") ?? expect.unreachable();
+  expect([isDefault, clusterState]).toEqual([true, { schedule: "@daily" }]);
+  const target = { ...targetSettings, ...(clusterState && { clusterState }) };
+  simulation.run({ kind: "updateBackupTarget", id: "offsite", version: meta.version, target });
+  expect(findBackups(simulation.wait(20 * dayMs).target.snapshots, undefined)).toHaveLength(9);
+});
+
+test("makes no target the default in an upgrade when there are several targets", () => {
+  const simulation = new Simulation();
+  simulation.run({ kind: "addBackupTarget", id: "customer", target: { ...targetSettings, url: "s3:other/b" } });
+  const draft = createDraft(simulation.state);
+  chooseDefaultTarget(draft, 0);
+  expect(draft.empty).toBe(true);
+});
+
+test.each([
+  [[], 15_000],
+  [["skein.backup.schedule=@daily"], 300_000],
+  [["skein.backup.max-downtime=2m"], 120_000],
+])("limits the pause of a scheduled backup with %j to %i ms", (options, maxMs) => {
+  const simulation = setDefault(deploy(...options));
+  const limits = new Set<number | undefined>();
+  simulation.onStep = () => {
+    for (const { job } of simulation.runs) if (job?.spec.kind === "volumes") limits.add(job.spec.pause?.maxMs);
+  };
+  simulation.wait(dayMs);
+  expect([...limits]).toEqual([maxMs]);
+});
+
+test("keeps one default target, and rejects its removal while it has default backups", () => {
+  const simulation = setDefault(deploy()).wait(dayMs);
+  const remove = (): unknown => simulation.run({ kind: "removeBackupTarget", id: "offsite" });
+  expect(remove).toThrow("is the default target, and has the backups of service db");
+  const target = { ...targetSettings, url: "s3:other/b", isDefault: true } as const;
+  simulation.run({ kind: "addBackupTarget", id: "other", target });
+  remove();
+  expect(simulation.wait(dayMs).runs.findLast(({ kind }) => kind === "backup")?.target).toBe("other");
+});
+
+test("counts backup: off as a loss, but not the removal of a label that names the default target", () => {
+  const simulation = setDefault(deploy("skein.backup.to=offsite"));
+  simulation.update("label=skein.backup.to");
+  expect(() => simulation.update("skein.backup=off")).toThrow("loses the backups of data");
+});
