@@ -3,6 +3,7 @@ import { findDataPathFault, findUnmetRequirements, type NetworkRequirement } fro
 import { conditionKinds, conditionRules, getConditions, getEffects } from "../model/node/condition.ts";
 import { formatCause } from "../model/node/condition-message.ts";
 import type { Node } from "../model/node/node.ts";
+import { describeUnsupportedWork, hasOlderVersion, writerCheck } from "../model/node/version.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { FilterName } from "../model/task/task.ts";
 import type { AffinityRules } from "./affinity.ts";
@@ -32,6 +33,8 @@ export interface Requirements {
   readonly demand: Demand;
   readonly constraints: readonly Constraint[];
   readonly networkNeeds?: readonly NetworkRequirement[];
+  /** Set if the task relies on a check that the previous version of Skein lacks. */
+  readonly needsUpgradedNode?: boolean;
   /** Affinity rules that refer to other services' tasks, if any. */
   readonly neighbours?: AffinityRules;
   /** The resources that the task's predecessor releases on its node, if the task waits for a predecessor. */
@@ -179,6 +182,17 @@ const networks = createNodeFilter({
   reasons: findUnmetRequirements,
 });
 
+const versionFilter = createNodeFilter({
+  name: "version",
+  cacheKey: ({ needsUpgradedNode = false }) => needsUpgradedNode,
+  appliesTo: (isNeeded) => isNeeded,
+  admits: (_, { description }) => !hasOlderVersion(description),
+  explain: (nodes) =>
+    `the Skein version on ${formatNodeCount(nodes)} lacks ${writerCheck}: run \`skein machine upgrade\``,
+  reasons: (_, { description }) =>
+    hasOlderVersion(description) ? [describeUnsupportedWork(description, writerCheck)] : [],
+});
+
 const affinityFilter: Filter = {
   name: "together",
   dependsOnLoad: false,
@@ -257,6 +271,7 @@ export const filters: readonly Filter[] = [
   networks,
   affinityFilter,
   antiAffinityFilter,
+  versionFilter,
   ...conditionFilters,
   dataPathFilter,
 ];

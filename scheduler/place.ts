@@ -31,6 +31,7 @@ export interface Group {
   readonly specVersion: number;
   readonly ports: readonly PortConfig[];
   readonly networkNeeds?: readonly NetworkRequirement[];
+  readonly needsUpgradedNode?: boolean;
   readonly neighbours?: AffinityRules;
   /**
    * The predecessor that must stop first. Set only if the group consists of a single task. The predecessor's resources
@@ -134,6 +135,7 @@ export function buildRequirements(group: Group, serviceLoad: Pick<ServiceLoad, "
     demand: getDemand(spec, ports),
     constraints: getConstraints(spec),
     networkNeeds: group.networkNeeds ?? [],
+    needsUpgradedNode: group.needsUpgradedNode === true,
     ...(neighbours === undefined ? {} : { neighbours }),
     ...(predecessor === undefined || node === undefined ? {} : { released: getReleasedResources(predecessor, node) }),
     ofService: (id) => serviceLoad.liveOn(id) - Number(id === node && predecessor !== undefined && isLive(predecessor)),

@@ -1,4 +1,6 @@
 import { isOlderMinor, oldestPeerVersion } from "../../base/supported-versions.ts";
+import { mountsData } from "../service/mount-kind.ts";
+import type { TaskItem } from "../task/assignment.ts";
 import { isHostPath } from "../volume/data-mount.ts";
 import { type NodeDescription, versionLabel } from "./node.ts";
 
@@ -8,8 +10,8 @@ import { type NodeDescription, versionLabel } from "./node.ts";
  */
 
 /**
- * The fields of the previous version's queries, operations, tasks and backup jobs. A task's `data` passes, unless it has
- * volumes to hand over: nearly every task has that field, and the node treats the data as it always has.
+ * The fields of the previous version's queries, operations, tasks and backup jobs. Nearly every task has `data`, so that
+ * field counts only if the task relies on it: see `needsWriterCheck` and `anonymousVolumes`.
  */
 const previousFields: ReadonlySet<string> = new Set(
   `
@@ -51,13 +53,25 @@ export function hasOlderVersion(description: NodeDescription | undefined): boole
 /** Explains why the node must not get this message yet. Returns undefined if the node would act on all of it. */
 export function findUnsupportedWork(description: NodeDescription | undefined, message: unknown): string | undefined {
   const field = hasOlderVersion(description) ? findNewField(message) : undefined;
-  if (field === undefined) return undefined;
+  return field === undefined ? undefined : describeUnsupportedWork(description, field);
+}
+
+export const writerCheck = "the check for other writers on the task's data";
+
+/** Whether the node must keep the task from starting while another container writes to the task's data. */
+function needsWriterCheck({ spec, data }: Partial<Pick<TaskItem, "spec" | "data">>): boolean {
+  return data?.isExclusive === true && spec !== undefined && mountsData(spec);
+}
+
+export function describeUnsupportedWork(description: NodeDescription | undefined, field: string): string {
   const name = description?.hostname;
   return `${name} runs Skein ${oldestPeerVersion}, which would ignore a part of this work (${field}): upgrade ${name} first, with \`skein machine upgrade\``;
 }
 
 function findNewField(value: unknown): string | undefined {
   if (typeof value !== "object" || value === null) return undefined;
+  // The previous version knows `isExclusive` only in a backup job.
+  if (needsWriterCheck(value)) return writerCheck;
   for (const [key, child] of Object.entries(value)) {
     // An empty field requests nothing.
     if (

@@ -203,10 +203,7 @@ export type FilterName =
   | "networks"
   | "together"
   | "apart"
-  | "viewSocket"
-  | "imageStore"
-  | "secretEnv"
-  | "oneOffInput"
+  | "version"
   | "disk"
   | "condition";
 

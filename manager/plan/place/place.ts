@@ -31,6 +31,7 @@ import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
 import { listFailoverHolds } from "./failover-capacity.ts";
+import { isNewWriter } from "./new-writer.ts";
 import { excludeCopies, explainSupersededCopy, findSupersededCopies } from "./superseded-copies.ts";
 import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
 
@@ -225,8 +226,10 @@ class GroupPlacer {
   *#placeTasksInOrder(first: Task, serviceLoad: ServiceLoad): Pausable<boolean> {
     const predecessor = this.isSingleTaskGroup ? this.#cycle.clusterIndex.predecessorOf(first) : undefined;
     const supersededCopies = this.#findSupersededCopies(first);
-    const group = excludeCopies(withPredecessor(this.#buildGroup(first), predecessor), supersededCopies);
-    const selector = new LastResortSelector(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
+    let group = excludeCopies(withPredecessor(this.#buildGroup(first), predecessor), supersededCopies);
+    const createSelector = (): LastResortSelector =>
+      new LastResortSelector(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
+    let selector = createSelector();
     let explanation: Explanation | undefined;
     const volumeLocator = this.#createVolumeLocator(first);
     let visitedCount = 0;
@@ -236,6 +239,12 @@ class GroupPlacer {
       visitedCount += 1;
       if (visitedCount % tasksPerStep === 0) yield;
       const waiting = assertPresent(this.#draft.task(id), "a waiting task");
+      // While versions are mixed, a restart may use more nodes than a new replica of the same group.
+      const needsUpgradedNode = isNewWriter(this.#draft, waiting);
+      if (needsUpgradedNode !== (group.needsUpgradedNode === true)) {
+        group = { ...group, needsUpgradedNode };
+        [selector, explanation] = [createSelector(), undefined];
+      }
       const task =
         volumeLocator === undefined ? waiting : this.#pinToVolumeNode(waiting, volumeLocator, { group, serviceLoad });
       if (!writeWithinBudget(this.#draft, this.#cycle, waiting, task, first)) return false;
@@ -244,8 +253,9 @@ class GroupPlacer {
       if (host === undefined && explanation === undefined) {
         // This tolerance explains every task of the group, because the condition filters come last.
         const requirements = buildRequirements({ ...group, tolerance: "nonEvacuating" }, serviceLoad);
-        this.failure = new PlacementFailure(requirements, this.#cycle.clusterIndex.fleet);
-        const { text, filters } = this.failure.explanation;
+        const failure = new PlacementFailure(requirements, this.#cycle.clusterIndex.fleet);
+        if (this.failure === undefined || !needsUpgradedNode) this.failure = failure;
+        const { text, filters } = failure.explanation;
         const causes = supersededCopies.slice(0, 1).map((copy) => explainSupersededCopy(this.#draft, task, copy));
         explanation = { text: [text, ...causes].join("; "), filters };
       }
@@ -318,7 +328,8 @@ class GroupPlacer {
       const task = assertPresent(this.#draft.task(id), "a waiting task");
       const host = task.nodeId === undefined ? undefined : this.#cycle.clusterIndex.fleet.get(task.nodeId);
       if (host !== undefined) {
-        const taskGroup = withPredecessor(group, this.#cycle.clusterIndex.predecessorOf(task));
+        const ownGroup = isNewWriter(this.#draft, task) ? { ...group, needsUpgradedNode: true } : group;
+        const taskGroup = withPredecessor(ownGroup, this.#cycle.clusterIndex.predecessorOf(task));
         // Exclude the task itself from the service's live tasks on its node.
         const explanation = confirmPlacement(
           taskGroup,

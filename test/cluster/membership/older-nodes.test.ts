@@ -34,19 +34,16 @@ const newFeature: ManagerFeature = {
 };
 
 interface Update {
+  readonly name?: string;
   readonly features?: readonly ManagerFeature[];
   readonly changeNode?: (row: Node) => Node;
   readonly changeSpec?: (spec: ServiceSpec) => ServiceSpec;
 }
 
-function update({ features = [newFeature], changeNode = (row) => row, changeSpec }: Update): void {
+function update({ name = "anonymous", features = [newFeature], changeNode = (row) => row, changeSpec }: Update): void {
   const draft = createDraft(state);
   for (const row of state.nodes()) draft.put("node", changeNode(row));
-  const {
-    id,
-    meta,
-    spec: before,
-  } = getRequestedService(assertPresent(state.serviceByName("anonymous"), "the service"));
+  const { id, meta, spec: before } = getRequestedService(assertPresent(state.serviceByName(name), "the service"));
   const spec = changeSpec?.(before) ?? { ...before, TaskTemplate: { ...before.TaskTemplate, ForceUpdate: 9 } };
   const context = {
     now: meta.updatedAt,
@@ -80,6 +77,25 @@ test.each<[string, Update]>([
   ["it only scales", { changeSpec: (spec) => ({ ...spec, Mode: { Replicated: { Replicas: 2 } } }) }],
 ])("accepts an update if %s", (_, options) => {
   expect(() => update(options)).not.toThrow();
+});
+
+const withEnv = (spec: ServiceSpec): ServiceSpec => ({
+  ...spec,
+  TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Env: ["NEW=1"] } },
+});
+
+test.each(["saved", "host-path"])("rejects an update of %s, whose node would not check for other writers", (name) => {
+  expect(() => update({ name, features: [], changeSpec: withEnv })).toThrow(/other writers.*skein machine upgrade/);
+});
+
+test.each<[string, Update]>([
+  ["is a forced restart", {}],
+  [
+    "allows several writers",
+    { changeSpec: (spec) => withEnv({ ...spec, Labels: { ...spec.Labels, "skein.volume-sharing": "on" } }) },
+  ],
+])("accepts an update of a service with data if it %s", (_, options) => {
+  expect(() => update({ name: "host-path", features: [], ...options })).not.toThrow();
 });
 
 test("sends an older node no query and no operation with a new field", async () => {
