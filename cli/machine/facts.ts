@@ -72,11 +72,13 @@ function parseFacts(output: string, nowMs: number) {
     /** The build that a rollback installs. */
     previousBuild: text("previous"),
     previousVersion: fromPackageVersion(text("previousVersion")),
-    /** The format of a manager's Raft directory, or 0 if only a version before 0.5 has opened it. */
+    /** The format of a manager's Raft directory, or 0 if only the previous version has opened it. */
     stateFormat: Number(text("stateFormat")),
     hasKeptState: flag("keptState"),
     /** Set while a rollback has stopped this manager. */
     rollbackStep: text("rollbackStep"),
+    /** The SSH addresses of the managers in the last rollback, which cannot list the nodes while they are stopped. */
+    rollbackManagers: text("rollbackManagers").split(" ").filter(Boolean),
     clockAheadMs: Number(text("time")) * 1_000 - nowMs,
   };
 }

@@ -57,6 +57,7 @@ export const upgrade = command({
       ...maintenance,
       source: rollback === true ? "previous" : selectPackageSource(context, maintenance.session, values),
       addresses: targets.map(parseSshAddress),
+      contextManagers: context.api.ssh?.managers ?? [],
       skip: values.skip,
       allowQuorumLoss: values["allow-quorum-loss"] === true,
       backup: { directory: context.directory, recipient },

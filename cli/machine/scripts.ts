@@ -5,7 +5,7 @@
 
 /**
  * The directory that stores the packages of the installed build and the previous build, each named BUILD.deb. Each
- * package's checksum is in BUILD.sha256, unless a 0.1 CLI stored it. The file `previous` contains the ID of the
+ * package's checksum is in BUILD.sha256. The file `previous` contains the ID of the
  * previous build.
  */
 const store = "/var/lib/skein-machine";
@@ -27,7 +27,7 @@ installed_build() {
 }
 is_stored() {
   [ -e "${store}/$1.deb" ] || return 1
-  [ ! -e "${store}/$1.sha256" ] || [ "$(sha256sum <"${store}/$1.deb")" = "$(cat "${store}/$1.sha256")" ]
+  [ "$(sha256sum <"${store}/$1.deb")" = "$(cat "${store}/$1.sha256" 2>/dev/null)" ]
 }
 store_package() {
   sha256sum <"$2" >"${store}/$1.sha256"
@@ -74,6 +74,7 @@ is_stored "$previous" && echo "previous=$previous" && echo "previousVersion=$(dp
 echo "stateFormat=$(cat ${raft}/format 2>/dev/null)"
 echo "rollbackStep=$(cat ${raft}/rollback 2>/dev/null)"
 [ -d ${raft}/before-upgrade ] && echo keptState=yes
+echo "rollbackManagers=$(cat ${store}/rollback-managers 2>/dev/null)"
 echo "time=$(date +%s)"`;
 
 /** Arguments: ADDRESS PORT… Prints "ADDRESS PORT open|refused|blocked SOURCE" for each TCP connection attempt. */
@@ -217,6 +218,7 @@ rm -rf $tree`;
 
 /** Argument: the new BUILD. Records the installed build as the rollback target, and deletes older packages. */
 const recordPrevious = `${functions}
+rm -f ${store}/rollback-managers
 build=$(installed_build)
 [ -n "$build" ] && [ "$build" != "$1" ] || exit 0
 cd ${store}
@@ -226,6 +228,12 @@ mv previous.part previous
 for file in *.deb *.sha256 upload.*; do
   case $file in "$build".* | "$1".*) ;; *) rm -f "$file" ;; esac
 done`;
+
+/** Arguments: the SSH addresses of the managers that a rollback is about to stop. */
+const recordRollback = `
+mkdir -p ${store}
+printf '%s\\n' "$*" >${store}/rollback-managers
+sync ${store}/rollback-managers`;
 
 /** A script for `runJob`. Argument: restore|rejoin. */
 const stopForRollback = `
@@ -276,6 +284,7 @@ export const scripts = {
   startDaemons,
   prepareUpgrade,
   recordPrevious,
+  recordRollback,
   stopForRollback,
   rollBackManager,
   backUp,

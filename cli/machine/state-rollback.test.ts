@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { RollbackPlan } from "../../model/api/rollback-plan.ts";
-import { FakeFleet, interruptAfter } from "./test/fake-fleet.ts";
+import { FakeFleet, interruptAfter, sourceOf } from "./test/fake-fleet.ts";
 import { type UpgradeRequest, upgradeCluster } from "./upgrade.ts";
 
 /** The later a manager is in `upgraded`, the newer its kept state is. */
@@ -104,4 +104,26 @@ test.each([1, 3, 4, 5])("finishes a rollback that was interrupted after %i steps
   fleet.lease = undefined;
   await rollBack(fleet, { addresses: ["m1", "m2", "m3"].map((host) => ({ host })) });
   expect(listSteps(fleet)).toBe("restore m1, rejoin m2, restore m3");
+});
+
+test.each([2, 3, 4])("finds the managers through the context after an interruption at step %i", async (count) => {
+  const fleet = createFleet("m1 m2 m3", "m2 m3 m1");
+  expect(await interruptAfter(fleet, count, () => rollBack(fleet))).toBe(true);
+  fleet.lease = undefined;
+  await rollBack(fleet, { contextManagers: [{ host: "m1" }] });
+  expect(listSteps(fleet)).toBe("restore m1, rejoin m2, restore m3");
+});
+
+test.each([false, true])("reports a rollback to a package as a rollback (interrupted: %s)", async (isInterrupted) => {
+  const fleet = createFleet("m1", "m1");
+  const run = (): Promise<void> => rollBack(fleet, { source: sourceOf("old"), contextManagers: [{ host: "m1" }] });
+  if (isInterrupted) {
+    fleet.onEvent = (event) => {
+      if (event === "stop m1") throw new Error("interrupted");
+    };
+    await expect(run()).rejects.toThrow("interrupted");
+    fleet.lease = undefined;
+  }
+  await run();
+  expect([fleet.server("m1").build, fleet.output.at(-1)]).toEqual(["old", "The rollback is complete."]);
 });

@@ -52,9 +52,12 @@ export async function rollBackState(request: StateRollback): Promise<void> {
   const isResumed = managers.every(({ facts }) => facts.rollbackStep !== "");
   const steps = isResumed ? undefined : await planAndConfirm(request, managers);
   if (request.isDryRun) return;
+  const addresses = managers.map(({ host }) => host.name);
+  if (!isResumed)
+    await runForAllItems(managers, ({ host }) => host.run(scripts.recordRollback, addresses, { isRepeatable: true }));
   await runWithErrorHint(
     () =>
-      "The rollback has stopped, and the managers may be down. Run the same command again with the managers' SSH addresses.",
+      `The rollback has stopped, and the managers may be down. Run the same command again. If your context does not use SSH, add ${addresses[0]}.`,
     async () => {
       session.log("Stopping the upgraded managers. The containers keep running");
       await runForAllItems([...(steps ?? [])], ([{ host }, step]) => runJob(host, scripts.stopForRollback, [step]));

@@ -1,6 +1,7 @@
+import { compareVersions } from "../../base/release.ts";
 import { CliError } from "../../client/error.ts";
 import type { Node } from "../../model/api/responses.ts";
-import type { SshAddress } from "../ssh/address.ts";
+import { parseSshAddress, type SshAddress } from "../ssh/address.ts";
 import { type BackupOptions, downloadBackup } from "./backup.ts";
 import { throwIfProblems } from "./checks.ts";
 import { addLabels, isManager, listNodes, sshLabel } from "./cluster.ts";
@@ -32,6 +33,7 @@ import {
   describeTarget,
   formatUpgradePlan,
   getTargetBuild,
+  getTargetVersion,
   needsInstallation,
   sortForUpgrade,
   type UpgradeTarget,
@@ -42,6 +44,8 @@ export interface UpgradeRequest extends MaintenanceContext {
   readonly source: PackageSource | "previous";
   /** These addresses take precedence over the nodes' labels. */
   readonly addresses: readonly SshAddress[];
+  /** The SSH addresses in the current context. */
+  readonly contextManagers?: readonly SshAddress[];
   /** The names of the nodes that are not upgraded. */
   readonly skip: readonly string[];
   readonly allowQuorumLoss: boolean;
@@ -53,22 +57,31 @@ export interface UpgradeRequest extends MaintenanceContext {
 export async function upgradeCluster(request: UpgradeRequest): Promise<void> {
   const { session, source } = request;
   session.log("Checking the nodes");
-  const specifiedHosts = await inspectHosts(request.addresses.map(request.createHost));
+  const specifiedHosts = await inspectEntryHosts(request);
+  const { machines, problems } = specifiedHosts;
+  const isStopped = machines.some(({ facts }) => facts.rollbackStep !== "");
+  const target =
+    source === "previous"
+      ? source
+      : isStopped
+        ? await resolvePackages(source, { machines, isUpgrade: true }, problems)
+        : undefined;
   if (
-    specifiedHosts.machines.some((machine) => source === "previous" && needsStateRollback(machine, source)) &&
-    (await isClusterDown(request, specifiedHosts.machines))
+    target !== undefined &&
+    machines.some((machine) => needsStateRollback(machine, target)) &&
+    (await isClusterDown(request, machines))
   ) {
-    throwIfProblems(specifiedHosts.problems);
+    throwIfProblems(problems);
     await rollBackState({
       ...request,
-      target: "previous",
-      machines: specifiedHosts.machines,
+      target,
+      machines,
       nodes: undefined,
       unlockKey: "",
       prepare: async () => undefined,
     });
     if (request.isDryRun) return;
-    return rollOut(request, await inspectHosts(specifiedHosts.machines.map(({ host }) => host)));
+    return rollOut(request, await inspectHosts(machines.map(({ host }) => host)), true);
   }
   const hasNoLeader = specifiedHosts.machines.every(({ status }) => status?.Cluster === undefined);
   const failedMachines = specifiedHosts.machines.filter(
@@ -88,9 +101,28 @@ export async function upgradeCluster(request: UpgradeRequest): Promise<void> {
   return rollOut(request, specifiedHosts);
 }
 
+type InspectedHosts = Awaited<ReturnType<typeof inspectHosts>>;
+
+/** Inspects the specified hosts. If an interrupted rollback has left the cluster down, adds that rollback's managers. */
+async function inspectEntryHosts(request: UpgradeRequest): Promise<InspectedHosts> {
+  const { addresses, contextManagers = [], createHost } = request;
+  const specified = await inspectHosts(addresses.map(createHost));
+  if (!(await isClusterDown(request, specified.machines))) return specified;
+  const { machines } = addresses.length > 0 ? specified : await inspectHosts(contextManagers.map(createHost));
+  const recorded = machines.find(({ facts }) => facts.rollbackManagers.length > 0)?.facts.rollbackManagers ?? [];
+  // The user may have specified every manager, because the recorded addresses do not work from here.
+  if (specified.machines.length >= recorded.length) return specified;
+  const found = await inspectHosts(recorded.map((address) => createHost(parseSshAddress(address))));
+  const added = found.machines.filter(({ facts }) =>
+    specified.machines.every((other) => other.facts.nodeId !== facts.nodeId),
+  );
+  return { machines: [...specified.machines, ...added], problems: [...specified.problems, ...found.problems] };
+}
+
 async function rollOut(
   request: UpgradeRequest,
-  specifiedHosts: Awaited<ReturnType<typeof inspectHosts>>,
+  specifiedHosts: InspectedHosts,
+  hasRolledBackState = false,
 ): Promise<void> {
   const { session, source } = request;
   const entry = selectClusterApi(request, specifiedHosts.machines);
@@ -109,8 +141,12 @@ async function rollOut(
     throwIfProblems([...hostProblems, ...members.flatMap((member) => checkTarget(member, members, target))]);
     await rollBackManagers(request, connectManagers(request, [], members, entry), { machines: members, nodes, target });
     if (request.isDryRun) return;
-    return rollOut(request, await inspectHosts(members.map(({ host }) => host)));
+    return rollOut(request, await inspectHosts(members.map(({ host }) => host)), true);
   }
+  const isRollback =
+    hasRolledBackState ||
+    target === "previous" ||
+    members.some((member) => compareVersions(getTargetVersion(member, target), member.facts.version) < 0);
   throwIfProblems([...hostProblems, ...checkUpgrade(members, nodes, target, request.allowQuorumLoss)]);
   printTable(session, formatUpgradePlan(sortForUpgrade(members, nodes, target), target));
   if (request.isDryRun) return;
@@ -131,12 +167,12 @@ async function rollOut(
       );
     }
     await runWithErrorHint(
-      () => getResumeHint(target),
+      () => getResumeHint(isRollback),
       () => installOnAllMembers(rollout, current),
     );
   });
-  if (target !== "previous") for (const line of await describePinnedServices(cluster)) session.log(line);
-  session.log(target === "previous" ? "The rollback is complete." : "The upgrade is complete.");
+  if (!isRollback) for (const line of await describePinnedServices(cluster)) session.log(line);
+  session.log(isRollback ? "The rollback is complete." : "The upgrade is complete.");
 }
 
 async function rollBackManagers(
@@ -304,8 +340,8 @@ async function refreshMember({ host, node }: Member): Promise<Member> {
   return toMember(await inspectHost(host), node);
 }
 
-function getResumeHint(target: UpgradeTarget): string {
-  return target === "previous"
+function getResumeHint(isRollback: boolean): string {
+  return isRollback
     ? "The rollback has stopped. Run the same command again to continue."
     : "The upgrade has stopped. Run the same command again to continue, or run `skein machine upgrade --rollback`.";
 }

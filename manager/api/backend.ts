@@ -189,6 +189,8 @@ export interface KeptState {
   readonly view: View;
   readonly lastEntry: { readonly term: number; readonly index: number };
   readonly keptAt: Instant;
+  /** The time of the last change. A manager that was upgraded after the migration kept its state much later. */
+  readonly writtenAt: Instant;
 }
 
 export interface SwarmState {

@@ -1,5 +1,6 @@
 /** The response of `GET /skein/v1/upgrade/rollback`: the effects of a return to the state that a manager has kept. */
 export interface RollbackPlan {
+  /** The time of the last change in the kept state. */
   readonly KeptAt: string;
   /** The last Raft entry of the kept state. */
   readonly Term: number;

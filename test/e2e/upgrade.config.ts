@@ -7,6 +7,7 @@ export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,
     include: ["test/e2e/upgrade/*.e2e.ts"],
+    fileParallelism: false,
     env: { SKEIN_LAB: process.env["SKEIN_LAB"] ?? "e2eupgrade" },
     ...timeouts,
     reporters: ["verbose", ...summaryReporters()],

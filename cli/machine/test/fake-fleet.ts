@@ -128,6 +128,7 @@ export class FakeFleet {
       server.build = first;
       this.#restart(server, `install ${server.name} ${first}`);
     }
+    if (script === scripts.recordRollback) server.facts["rollbackManagers"] = args.join(" ");
     if (script === scripts.stopForRollback) {
       server.downUntil = Number.POSITIVE_INFINITY;
       server.facts["rollbackStep"] = first;
@@ -139,7 +140,7 @@ export class FakeFleet {
     }
     if (script === scripts.rollBackManager) {
       const step = server.facts["rollbackStep"];
-      Object.assign(server, { build: first, facts: {} });
+      Object.assign(server, { build: first, facts: { rollbackManagers: server.facts["rollbackManagers"] ?? "" } });
       this.#restart(server, `${step} ${server.name}`);
     }
     if (script === scripts.reboot) {

@@ -103,7 +103,14 @@ function listClusterObstacles(kept: View, current: View): readonly string[] {
   const remaining = voters.filter(({ id, manager }) => current.node(id)?.manager?.raftId === manager?.raftId);
   const quorum =
     remaining.length * 2 > voters.length ? [] : [`too few of the earlier managers remain for a quorum. ${restoreHint}`];
-  return [...changes, ...nodes, ...quorum];
+  // The previous version cannot take over the tunnels of networks that were created without encryption.
+  const encryption =
+    after?.encryption?.phase === undefined
+      ? []
+      : [
+          "the cluster has encrypted its networks since the upgrade, which the previous version cannot continue. Return to plaintext first, with `skein swarm update --encrypt=false`",
+        ];
+  return [...changes, ...nodes, ...quorum, ...encryption];
 }
 
 /** The kept state starts each replica where it was, with the mounts that it had. Its data must still be there. */

@@ -32,7 +32,8 @@ test("keeps the state of the previous version once, and deletes it after 14 days
   // As after a compaction.
   for (const name of readdirSync(`${stateDir}/raft`)) if (name.endsWith(".seg")) rmSync(`${stateDir}/raft/${name}`);
   await keepStateOfPreviousVersion(stateDir);
-  const { view, keptAt } = assertPresent(await readKeptState(stateDir, raft), "the kept state");
+  const { view, keptAt, writtenAt } = assertPresent(await readKeptState(stateDir, raft), "the kept state");
+  expect(Math.abs(writtenAt - (await loadFixture("72a693a")).manifest.writtenAt)).toBeLessThan(60_000);
   expect(listRollbackLosses(view, kept)).toEqual([]);
   const dayMs = 24 * 3_600_000;
   expect(await removeExpiredKeptState(stateDir, keptAt + 13 * dayMs)).toBe(false);
@@ -152,6 +153,14 @@ describe("the plan of a rollback", () => {
     };
     expect(listObstaclesAfter((draft) => draft.put("service", { ...service, spec }))).toEqual([
       expect.stringContaining("is in newer instead of"),
+    ]);
+  });
+
+  test.each(["probing", "on"] as const)("has an obstacle in the encryption phase %s", (phase) => {
+    const cluster = assertPresent(kept.cluster(), "the cluster");
+    const encryption = { covers: "mesh", port: 4790, generation: 0, secret: "", phase } as const;
+    expect(listObstaclesAfter((draft) => draft.put("cluster", { ...cluster, encryption }))).toEqual([
+      expect.stringContaining("--encrypt=false"),
     ]);
   });
 

@@ -15,7 +15,7 @@ export async function getRollbackPlan({ node }: LocalContext): Promise<ApiRespon
   if (kept?.view.cluster() === undefined || current?.cluster() === undefined)
     throw precondition("this node has no cluster state from before an upgrade");
   return json(200, {
-    KeptAt: formatRfc3339(Math.floor(kept.keptAt)),
+    KeptAt: formatRfc3339(Math.floor(kept.writtenAt)),
     Term: kept.lastEntry.term,
     Index: kept.lastEntry.index,
     CurrentIndex: node.state().lastLogEntry?.index ?? 0,
