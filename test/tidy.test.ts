@@ -110,6 +110,7 @@ const featureExceptions = [
   "manager/operations/restored-copies.ts",
   // Only the migration knows old rows, whichever feature they belong to.
   "manager/store/migration/backup-target.ts",
+  "manager/store/migration/backup.ts",
 
   // The checks of access to another stack's data are kept together, whether that data is in a volume or in a backup.
   "manager/authz/rbac/own-data.ts",
@@ -333,3 +334,22 @@ function read(file: string): string | undefined {
     return undefined; // The file was deleted from the work tree, but is still in git's index.
   }
 }
+
+/** These files read data that no migration of rows can reach. */
+const readersOfOldData: Readonly<Record<string, string>> = {
+  "model/backup/stored-backup.ts": "the snapshots in a backup repository are immutable",
+  "model/node/node.ts": "the serial number of a certificate that was not recorded is unknown",
+  "worker/features/moves/revert-volumes.ts": "a crash can leave volumes half swapped",
+  "worker/io/volumes/local-directory.ts": "a crash can leave a volume without its directory",
+};
+
+test("only the migrations and the listed readers mention a release of Skein in a comment", () => {
+  const release =
+    /(?:\b(?:versions?|Skein|before|since|until|from|in|by|up to|a|the|that|if|unless|because) 0\.[1-4]|(?<![\w.])0\.[1-4] (?:or|and) (?:older|earlier))(?!\.?\d|%| ?m?s\b)/i;
+  const getComments = (text: string): string =>
+    (text.match(/\/\/.*|\/\*[\s\S]*?\*\//g) ?? []).join().replace(/\n\s*\*/g, "");
+  const mentions = files.filter(
+    ({ file, text }) => !isTest(file) && !/\/migration(\/|\.ts$)/.test(file) && release.test(getComments(text)),
+  );
+  expect(mentions.map(({ file }) => file).sort()).toEqual(Object.keys(readersOfOldData));
+});

@@ -8,7 +8,6 @@ import { isStopped, withStoppedLabel } from "../../model/labels/stopped.ts";
 import { isHeld, isReplica, withTaskFieldsFrom } from "../../model/release/hold.ts";
 import { producesSameTasks } from "../../model/service/canonical-spec.ts";
 import { getStableAt } from "../../model/service/crash-loop.ts";
-import { compareSpecsSafely } from "../../model/service/invalid-spec.ts";
 import { describeKeptSettings, type KeptSetting, keepSettings } from "../../model/service/kept-settings.ts";
 import { listRevisions } from "../../model/service/revision.ts";
 import type { ConfiguredService } from "../../model/service/service.ts";
@@ -113,7 +112,7 @@ export function findVersion(view: View, service: ConfiguredService, spec: Servic
   ];
   const { ForceUpdate } = spec.TaskTemplate;
   const match = candidates.find(({ spec: other }) =>
-    compareSpecsSafely(producesSameTasks, { ...other, TaskTemplate: { ...other.TaskTemplate, ForceUpdate } }, spec),
+    producesSameTasks({ ...other, TaskTemplate: { ...other.TaskTemplate, ForceUpdate } }, spec),
   );
   return match === undefined
     ? { spec, specVersion: getNextSpecVersion(view, service) }

@@ -18,8 +18,8 @@ export interface RoutesItem {
    * receives the traffic.
    */
   readonly createdAt: number;
-  /** The version of the service that the routes come from. Absent before 0.4. */
-  readonly version?: number;
+  /** The version of the service that the routes come from. */
+  readonly version: number;
   /** The desired number of tasks. */
   readonly replicas: number;
   readonly routes: readonly AssignedRoute[];

@@ -72,7 +72,7 @@ export function getReferenceDigest(reference: string): string | undefined {
   return at < 0 ? undefined : reference.slice(at + 1);
 }
 
-/** Tolerates an invalid spec, which an older version may have stored. */
+/** Tolerates a corrupt spec, because the images of all other services must still be found. */
 export function getSpecDigest(spec: Partial<TaskSpec> | undefined): string | undefined {
   const reference: unknown = spec?.ContainerSpec?.Image;
   return typeof reference === "string" ? getReferenceDigest(reference) : undefined;

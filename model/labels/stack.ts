@@ -1,15 +1,12 @@
 /** Config label: the config is a file that a deploy has uploaded for a bind mount. The value is its path in the project. */
 export const uploadLabel = "skein.upload-of";
 
-/**
- * Service label: the comma-separated keys of the services in `depends_on`. The name is Docker Compose's, because
- * the 0.1 managers that predate the label rejected unknown `skein.` labels.
- */
+/** Service label: the comma-separated keys of the services in `depends_on`. The name is Docker Compose's. */
 export const dependsOnLabel = "com.docker.compose.depends_on";
 
 /**
  * Service label: the `container_name`, which is a DNS alias on the networks of the service's stack. An alias in the task
- * template would restart the services that 0.2 or earlier deployed.
+ * template would restart the services that `docker stack deploy` has created.
  */
 export const containerNameLabel = "compose.container-name";
 
@@ -19,7 +16,7 @@ export const mountedFilesLabel = "compose.mounted-files";
 /** Service label: the names and states of the variables that the compose file uses for the service. It has no values. */
 export const variablesLabel = "compose.variables";
 
-/** The labels that the first deploy after an upgrade may add to a service whose compose file is unchanged. */
+/** The labels that a deploy may add to a service from `docker stack deploy`, although its compose file is unchanged. */
 export const recordedLabels: readonly string[] = [
   dependsOnLabel,
   containerNameLabel,

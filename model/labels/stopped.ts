@@ -30,12 +30,12 @@ export function getStartedAt(before: SharedSpec, after: SharedSpec, now: Instant
   return isStopped(before) && !isStopped(after) ? { startedAt: now } : {};
 }
 
-/** `spec` means that the label was part of a submitted spec, or that 0.2 or earlier stopped the service. */
+/** `spec` means that the label was part of a submitted spec. */
 export type StopCause = "stack" | "service" | "spec";
 
 /** Returns the command that stopped the service, or undefined if the service is not stopped. */
 export function getStopCause({ spec, lastStop, startedAt = 0 }: Service): StopCause | undefined {
   if (!isStopped(spec)) return undefined;
-  // Every kind of start changes `startedAt`, also in 0.2, and thereby invalidates the record.
+  // Every kind of start changes `startedAt`, and thereby invalidates the record.
   return lastStop?.startedAt === startedAt ? lastStop.by : "spec";
 }

@@ -20,9 +20,7 @@ export function validateSwarmSpec(spec: SwarmSpec, before: SwarmSpec | undefined
   if (before !== undefined && spec.Name !== before.Name) throw invalid("modification of cluster name is not allowed");
   if (spec.Name !== "default") throw invalid('swarm spec must be named "default"');
   const displayName = spec.Labels[clusterNameLabel] ?? "";
-  // Validate the name only if it has changed. Version 0.1 accepted any value for this label, and an invalid stored
-  // value must not block updates of other settings.
-  const nameError = displayName === before?.Labels[clusterNameLabel] ? undefined : findClusterNameError(displayName);
+  const nameError = findClusterNameError(displayName);
   if (nameError !== undefined) throw invalid(`invalid label ${clusterNameLabel}: ${nameError}`);
   const archiveSize = spec.Labels[logArchiveSizeLabel] ?? "";
   const isNewSize = archiveSize !== "" && archiveSize !== before?.Labels[logArchiveSizeLabel];

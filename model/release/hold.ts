@@ -13,8 +13,8 @@ import { isTerminal, type Task } from "../task/task.ts";
  * `Service.spec` is the new spec, and the replicas keep running `Service.previousSpec`. A service without
  * `previousSpec` is being deployed for the first time, and has no replicas yet.
  *
- * This object is stored in the update status. The stored update state is always `paused`, because 0.1 had leaders
- * without holds, which must not replace any tasks. That state is now part of the stored format.
+ * This object is stored in the update status. The stored update state is always `paused`, so that the
+ * planner replaces no tasks.
  */
 
 export interface UpdateHold {

@@ -1,6 +1,7 @@
 import { nanosPerMs } from "../../base/clock.ts";
 import { times } from "../../base/limit.ts";
 import { getStopGraceMs } from "./data-priority.ts";
+import { tolerateInvalidSpec } from "./invalid-spec.ts";
 import { getMode } from "./service.ts";
 import type { ContainerSpec, RestartPolicy, ServiceSpec, TaskSpec, UpdateConfig } from "./spec.ts";
 
@@ -8,12 +9,20 @@ import type { ContainerSpec, RestartPolicy, ServiceSpec, TaskSpec, UpdateConfig 
 export function isSameSpec(before: ServiceSpec, after: ServiceSpec): boolean {
   return (
     producesSameTasks(before, after) &&
-    toCanonicalJson(normalizeServiceFields(before)) === toCanonicalJson(normalizeServiceFields(after))
+    tolerateInvalidSpec(
+      () => toCanonicalJson(normalizeServiceFields(before)) === toCanonicalJson(normalizeServiceFields(after)),
+      false,
+    )
   );
 }
 
 /** Returns whether both specs produce identical tasks. Changes to other fields do not replace running tasks. */
 export function producesSameTasks(before: ServiceSpec, after: ServiceSpec): boolean {
+  // A corrupt spec equals no other spec, so that an update can replace it.
+  return tolerateInvalidSpec(() => hasSameTaskFields(before, after), false);
+}
+
+function hasSameTaskFields(before: ServiceSpec, after: ServiceSpec): boolean {
   const [{ Image: pinned }, { Image }] = [before.TaskTemplate.ContainerSpec, after.TaskTemplate.ContainerSpec];
   // Most updates change the image, and normalizing a large spec is slow.
   if (normalizeImageName(Image) !== normalizeImageName(pinned) && !isUnpinnedFormOf(Image, pinned)) return false;

@@ -48,7 +48,7 @@ export type StandbyStep =
       readonly maxPauseMs?: number;
       readonly isLive?: boolean;
       /** For each volume, the paths that the report must include if they exist. */
-      readonly watchedPaths?: readonly (readonly string[])[];
+      readonly watchedPaths: readonly (readonly string[])[];
     }
   /** Source: completes the snapshot, and pauses the task for that unless `isLive` is set. Responds with a `CaptureReport`. */
   | {
@@ -57,7 +57,7 @@ export type StandbyStep =
       readonly captureId: string;
       readonly maxPauseMs: number;
       readonly isLive?: boolean;
-      readonly watchedPaths?: readonly (readonly string[])[];
+      readonly watchedPaths: readonly (readonly string[])[];
     }
   /** Source: stores the counts, and sends the snapshot. `baseId` is the capture in the spare generation, or empty. */
   | {
@@ -113,7 +113,7 @@ export interface CaptureReport {
   readonly pausedMs: number;
   /** Empty on success. A failure is part of the report, because a failed capture has paused the task too. */
   readonly error: string;
-  /** For each volume, the `watchedPaths` that exist after the capture. Absent if the source runs version 0.3. */
+  /** For each volume, the `watchedPaths` that exist after the capture. Absent if the capture has failed. */
   readonly volumes?: readonly Pick<VolumeOrigin, "entries">[];
 }
 

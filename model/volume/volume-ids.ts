@@ -1,8 +1,8 @@
 /** The IDs in a volume's skein-volume.json. A volume that is removed and created again has other IDs. */
 export interface VolumeIds {
-  /** Absent until the volume has files, and on a node of version 0.3. */
+  /** Absent until the volume has files. */
   readonly randomId?: string;
-  /** The alias by which version 0.3 identifies the volume: the first inode number and creation time of its directory. */
+  /** The alias, which also identifies a volume without files: the first inode number and creation time of its directory. */
   readonly directoryId?: string;
 }
 

@@ -10,7 +10,7 @@ import { joinScripts, type Script, script, token } from "./script.ts";
  * gives the second connection another source port.
  *
  * An open connection is reset if its zone changes. The rules therefore have their own table, which a downgrade leaves
- * in place. They also ignore a mesh0 that 0.1 created, because its connections are in the default zone.
+ * in place. They also ignore a mesh0 outside their interface group, because its connections are in the default zone.
  */
 
 export const zoneTable = script`inet skein-zones`;

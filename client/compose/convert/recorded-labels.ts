@@ -17,7 +17,7 @@ export function getDependencyKeys(labels: Labels): readonly string[] {
 }
 
 /**
- * Returns the labels for an update of `service`. Services from 0.2 or earlier, or from `docker stack deploy`, lack
+ * Returns the labels for an update of `service`. Services from `docker stack deploy` lack
  * recorded labels. Such a label is omitted if adding it would run a job again, or replace an update in progress.
  */
 export function getLabelsForUpdate({ Spec, JobStatus, UpdateStatus }: Service, labels: Labels): Labels {

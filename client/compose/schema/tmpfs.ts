@@ -4,7 +4,7 @@ import { childLocation, fail, recordLocation, warn } from "../source-location.ts
 import { fileMode, type Parser, size, stringOrList } from "./parsers.ts";
 import type { Volume } from "./volume.ts";
 
-/** The engine sets these options anyway. Passing them on would only restart services from 0.2 or earlier. */
+/** The engine sets these options anyway. Passing them on would only restart the services that were deployed without them. */
 const defaultOptions: readonly string[] = ["rw", "noexec", "nosuid", "nodev"];
 
 /** Parses a service's `tmpfs` into volumes: "/run" or "/run:size=64m,mode=1777,exec". */

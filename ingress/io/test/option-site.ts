@@ -116,6 +116,7 @@ function toItem(name: string, { keys, tasks }: SiteService): RoutesItem {
     serviceId: asId(name),
     serviceName: name,
     createdAt: 0,
+    version: 1,
     replicas: tasks.length,
     routes: routes.map((route) => ({ ...toAssignedRoute(route), backends })),
     certificates: [],

@@ -131,7 +131,7 @@ export async function handleUpdateService(manager: ManagerBackend, call: Call): 
   const registryAuthFrom = parseEnumParameter(call.query, "registryAuthFrom", ["spec", "previous-spec"]);
   const rollback = parseEnumParameter(call.query, "rollback", ["none", "previous"]) === "previous";
   const sentSpec = parseSpec(call);
-  // A rollback ignores the submitted spec, which may be an invalid spec that an older version accepted.
+  // A rollback ignores the submitted spec, so that spec need not be valid.
   if (!rollback) validateServiceSpec(sentSpec);
   const registryAuth = parseRegistryAuth(call);
   const service = getRequestedService(findService(manager.view(), call.params["id"] ?? ""));

@@ -16,7 +16,7 @@ import {
   producesSameTasks,
 } from "../../../model/service/canonical-spec.ts";
 import { keepFinishedTasks } from "../../../model/service/finished-tasks.ts";
-import { compareSpecsSafely, tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
+import { tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
 import { bindAuthToRegistry, isSameRegistry } from "../../../model/service/registry-auth.ts";
 import {
   createRevision,
@@ -163,7 +163,7 @@ function replaceSpec(
   const warnings = checkWithFeatures(draft, requested, { service, context, isDeploy });
   const requestedAuth = command.registryAuth && bindAuthToRegistry(command.registryAuth, requested);
   const registryAuth = requestedAuth ?? selectRegistryAuth(service, command.registryAuthFrom);
-  if (compareSpecsSafely(isSameSpec, service.spec, requested)) {
+  if (isSameSpec(service.spec, requested)) {
     const isRetry = isDeploy || command.retriesHold === true;
     const updateStatus = isHeld(service) ? getRetryStatus(service, { now: context.now, isRetry }) : undefined;
     if (updateStatus !== undefined) draft.put("service", { ...service, updateStatus });
@@ -174,7 +174,7 @@ function replaceSpec(
       context.now,
     );
   }
-  const keepsTasks = compareSpecsSafely(producesSameTasks, service.spec, requested);
+  const keepsTasks = producesSameTasks(service.spec, requested);
   // Changes to labels, scale and update settings do not restart tasks.
   const spec = keepsTasks
     ? withTaskFieldsFrom(service.spec, requested)
@@ -263,7 +263,7 @@ export function checkRollback(
   const to = { spec: validateAndResolveSpec(draft, keepCurrentReplicas(spec, service), service), specVersion };
   const warnings = [...checkWithFeatures(draft, to.spec, { service, context, isRollback: true }), ...notices];
   // The previous spec must stay the target, so that the user can still restore it.
-  const keepsAll = notices.length > 0 && !isHeld(service) && compareSpecsSafely(isSameSpec, service.spec, to.spec);
+  const keepsAll = notices.length > 0 && !isHeld(service) && isSameSpec(service.spec, to.spec);
   const hint =
     "nothing else differs, so nothing was rolled back. To restore these settings too, use skein service rollback --yes";
   return { to, warnings: keepsAll ? [...warnings, hint] : warnings, keepsAll };

@@ -2,7 +2,6 @@ import { asId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { isSameSpec } from "../../../model/service/canonical-spec.ts";
-import { compareSpecsSafely } from "../../../model/service/invalid-spec.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { getNetworks } from "../../store/index.ts";
 
@@ -32,8 +31,7 @@ export function isOnSpec(view: View, current: ServiceSpec, recorded: ServiceSpec
   const results = comparisons.get(current) ?? new WeakMap<ServiceSpec, boolean>();
   const known = results.get(recorded);
   if (known !== undefined) return known;
-  const result = compareSpecsSafely(
-    isSameSpec,
+  const result = isSameSpec(
     withStoppedLabel({ ...toRecordedSpec(view, current), Mode: recorded.Mode }, false),
     withStoppedLabel(recorded, false),
   );

@@ -133,3 +133,10 @@ test.each([
 ])("adds the required fields to a %s with %j", (table, old, fields) => {
   expect(load(table, old)).toEqual({ ...old, ...fields });
 });
+
+test.each([
+  ["prod", { "skein.name": "prod" }],
+  ["a\nb", {}],
+])("keeps the cluster name %j only if it is valid", (name, Labels) => {
+  expect(load("cluster", { spec: { Labels: { "skein.name": name } } })).toEqual({ format: 1, spec: { Labels } });
+});

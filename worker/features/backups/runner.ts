@@ -25,7 +25,7 @@ import { requireLastBackup } from "./checks.ts";
 import type { BackupHost, JobContext, JobResult } from "./context.ts";
 import { installVolumes } from "./install-job.ts";
 import { loadDump } from "./load-job.ts";
-import { convertOlderInstall } from "./older-installs.ts";
+import { convertOlderInstall } from "./migration.ts";
 import { Repository, type RepositoryOptions } from "./restic/repository.ts";
 import { Restic, type ResticOptions } from "./restic/restic.ts";
 import { removeStagingResources, restoreBackup } from "./restore-job.ts";

@@ -5,7 +5,7 @@ import { createDurableDirectory } from "../../../base/io/durable-directory.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import type { JobReport } from "../../../model/backup/job.ts";
-import type { OlderInstall } from "./older-installs.ts";
+import type { OlderInstall } from "./migration.ts";
 
 interface StateFile {
   readonly reports: readonly (readonly [string, JobReport])[];
@@ -22,7 +22,7 @@ export class BackupStore {
   readonly paused = new Set<string>();
   /** The names of the staging volumes, by run ID. */
   readonly staging = new Map<string, readonly string[]>();
-  /** The restores that version 0.4 has left unfinished, by job ID, until the installer has taken them over. */
+  /** Unfinished restores by job ID, until the installer has taken them over. See migration.ts. */
   readonly installs = new Map<string, OlderInstall>();
   readonly #directory: string;
   readonly #path: string;

@@ -281,7 +281,7 @@ export class ProxyController {
     const isFinished = (): boolean =>
       services.every(({ id, version }) => {
         const item = this.#lastAttemptedAssignments?.get(`routes/${id}`);
-        return item?.kind === "routes" && (item.version ?? 0) >= version;
+        return item?.kind === "routes" && item.version >= version;
       });
     // The timeout only means that the update is still running.
     if (!isFinished())

@@ -112,7 +112,15 @@ async function createPair(isLive: boolean) {
     const { signal } = power;
     write();
     const captureId = `c${count}`;
-    const operation = { id: "s1", names: ["data"], serviceId: "db", captureId, maxPauseMs: 600_000, isLive };
+    const operation = {
+      id: "s1",
+      names: ["data"],
+      serviceId: "db",
+      captureId,
+      maxPauseMs: 600_000,
+      isLive,
+      watchedPaths: [],
+    };
     const baseId = await target.open({ ...operation, source: await source.stage(operation, signal) }, signal);
     write();
     captured.set(captureId, describeTree(volume));

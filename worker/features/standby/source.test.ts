@@ -12,7 +12,7 @@ import { taskWith } from "../../test/sample.ts";
 import { VolumeSnapshot } from "./snapshot.ts";
 import { StandbySource } from "./source.ts";
 
-const operation = { id: "s1", names: ["data"], serviceId: "db", captureId: "c1", maxPauseMs: 60_000 };
+const operation = { id: "s1", names: ["data"], serviceId: "db", captureId: "c1", maxPauseMs: 60_000, watchedPaths: [] };
 const { signal } = new AbortController();
 const starting = { Status: "starting", FailingStreak: 0 };
 const healthy = { Status: "healthy", FailingStreak: 0 };
@@ -58,14 +58,14 @@ describe.runIf(hasMountNamespaces)("a refresh", () => {
     vi.spyOn(store, "save").mockImplementation(async () => void passMinute());
     const unpause = engine.unpause.bind(engine);
     vi.spyOn(engine, "unpause").mockImplementation((id) => unpause(id).finally(passMinute));
-    expect(await source.capture(operation, signal)).toEqual({ pausedMs: 60_000, error: "" });
+    expect(await source.capture(operation, signal)).toMatchObject({ pausedMs: 60_000, error: "" });
   });
 
   test("neither pauses the task nor waits for its health check in the live mode", async () => {
     const { engine, source } = await createSource([starting]);
     const live = { ...operation, isLive: true };
     expect((await source.stage(live, signal)).expectedPauseMs).toBe(0);
-    expect(await source.capture(live, signal)).toEqual({ pausedMs: 0, error: "" });
+    expect(await source.capture(live, signal)).toMatchObject({ pausedMs: 0, error: "" });
     expect(engine.calls.join()).not.toContain("pause");
   });
 

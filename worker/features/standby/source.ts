@@ -72,7 +72,7 @@ export class StandbySource {
     for (const [index, name] of names.entries()) {
       const volume = await requireLocalVolume(engine, name, { needsData: true });
       const { directory, labels } = volume;
-      const origin = new OriginCollector(operation.watchedPaths?.[index]);
+      const origin = new OriginCollector(operation.watchedPaths[index]);
       const scan = await this.#getSnapshot(name).scan(directory, signal, origin.add);
       volumes.push({
         name,
@@ -319,7 +319,6 @@ async function readWatchedPaths(
   volumes: readonly NamedPaths[],
   listings: readonly VolumeListing[],
 ): Promise<Pick<CaptureReport, "volumes">> {
-  if (watchedPaths === undefined) return {};
   const reports = volumes.map(async ({ volume }, index) => {
     const listing = assertPresent(listings[index], "the volume's listing");
     return { entries: await readEntries(volume, watchedPaths[index] ?? [], listing) };

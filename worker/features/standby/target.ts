@@ -47,8 +47,8 @@ interface StandbyRecord {
   readonly capturedAt: Instant;
   /** The labels of each volume, by volume name. */
   readonly labels: Readonly<Record<string, Labels>>;
-  /** The result of `measure` for each volume. Version 0.1 did not record it. */
-  readonly sizes?: Readonly<Record<string, VolumeSize>>;
+  /** The result of `measure` for each volume. */
+  readonly sizes: Readonly<Record<string, VolumeSize>>;
   /** See `Standby`. */
   readonly refreshCounts?: readonly RefreshCount[];
   /** The capture in the other generation. Absent once anything may have been written to that generation. */
@@ -298,7 +298,7 @@ export async function describeStorage(engine: Engine, id: string): Promise<Stora
   if (record === undefined) return {};
   if (record.isInstalling === true && (await isEmpty(getSubdirectory(directory, record.current)))) return {};
   const volumes = Object.keys(record.labels).map((name) => {
-    const size = record.sizes?.[name];
+    const size = record.sizes[name];
     return { name, ...(size && { bytes: size.bytes }) };
   });
   const [stack] = Object.values(record.labels).flatMap((volumeLabels) => volumeLabels[stackLabel] ?? []);
@@ -359,7 +359,7 @@ async function findDamage(
 ): Promise<string | undefined> {
   const directory = getSubdirectory(storage, current, name);
   if (!(await exists(directory))) return "its directory is missing";
-  const [expected, found] = [sizes?.[name], await measure(directory, signal)];
+  const [expected, found] = [sizes[name], await measure(directory, signal)];
   if (expected === undefined || (found.files === expected.files && found.bytes === expected.bytes)) return undefined;
   return `${formatSize(found)} instead of ${formatSize(expected)}`;
 }
@@ -374,7 +374,7 @@ async function exists(directory: string): Promise<boolean> {
 
 async function readRecord(storage: VolumeDirectory): Promise<StandbyRecord | undefined> {
   const text = await ignoreMissingFile(readFile(join(storage, "standby.json"), "utf8"));
-  return text === undefined ? undefined : (JSON.parse(text) as StandbyRecord);
+  return text === undefined ? undefined : { sizes: {}, ...JSON.parse(text) };
 }
 
 function writeRecord(storage: VolumeDirectory, record: StandbyRecord): Promise<void> {

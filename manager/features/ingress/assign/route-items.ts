@@ -45,7 +45,7 @@ export function buildRouteItems(
   }
   for (const reference of listRouteReferences(routes)) {
     const spec = findSpec(reference);
-    if (spec === undefined) continue; // The secret or config may be missing, because version 0.1 let users remove it while a route uses it.
+    if (spec === undefined) continue; // A missing file fails only its own route.
     const fileId = getProxyFileId(reference.kind, reference.name);
     files.set(fileId, { kind: "proxyFile", id: fileId, content: decodeContent(spec) });
     if (reference.use === "tls") certificates.push(...reference.hosts.map((host) => ({ host, fileId })));

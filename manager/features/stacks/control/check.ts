@@ -82,7 +82,7 @@ export function* checkProposal(draft: Draft, proposal: Proposal, actor: Actor): 
   const requested = yield* mapPausably(proposal.services, (service) =>
     withSubject(`service ${service.spec.Name}`, (): RequestedService => {
       const spec = resolveFiles(objects, service.spec, files, actor);
-      // A rollback may restore a spec that only an older version accepts.
+      // A rollback restores a spec that has been accepted before, and must not fail on a stricter check.
       if (rollbackTo !== undefined) return { ...service, spec };
       validateServiceSpec(spec);
       shareImage(objects, service, actor.context);
@@ -190,7 +190,7 @@ function createNetwork(draft: Draft, spec: NetworkSpec, actor: Actor, warnings: 
 }
 
 /**
- * Services from 0.1 or from `docker stack deploy` lack the label for `depends_on`. Adding it must not run a
+ * Services from `docker stack deploy` lack the label for `depends_on`. Adding it must not run a
  * job again, or replace an update in progress.
  */
 function withoutNewOrderLabel(service: ConfiguredService | undefined, spec: ServiceSpec): ServiceSpec {

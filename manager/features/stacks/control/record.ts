@@ -8,7 +8,6 @@ import { dependsOnLabel } from "../../../../model/labels/stack.ts";
 import { isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import { isSameSpec } from "../../../../model/service/canonical-spec.ts";
-import { compareSpecsSafely } from "../../../../model/service/invalid-spec.ts";
 import { listRevisions } from "../../../../model/service/revision.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
@@ -149,7 +148,7 @@ export class PlanRecorder {
 /** `isSameSpec` alone would accept a tag in place of a digest. */
 function isEquivalent(left: ServiceSpec, right: ServiceSpec): boolean {
   const hasSameImage = left.TaskTemplate.ContainerSpec.Image === right.TaskTemplate.ContainerSpec.Image;
-  return hasSameImage && compareSpecsSafely(isSameSpec, left, right);
+  return hasSameImage && isSameSpec(left, right);
 }
 
 function listAuths(services: readonly { readonly registryAuth?: string }[]): readonly string[] {

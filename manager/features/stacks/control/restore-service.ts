@@ -4,7 +4,6 @@ import { keepCurrentReplicas } from "../../../../model/labels/features/autoscali
 import { getStartedAt, getStopCause, isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { getRequestedService, isHeld } from "../../../../model/release/hold.ts";
 import { isSameSpec } from "../../../../model/service/canonical-spec.ts";
-import { compareSpecsSafely } from "../../../../model/service/invalid-spec.ts";
 import { bindAuthToRegistry, isSameRegistry } from "../../../../model/service/registry-auth.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
@@ -42,7 +41,7 @@ export function restoreService(
     service,
   );
   const message = `rollback to stack revision ${command.to}`;
-  if (compareSpecsSafely(isSameSpec, service.spec, spec) && !isHeld(service)) {
+  if (isSameSpec(service.spec, spec) && !isHeld(service)) {
     if (isUpdatePaused(service)) draft.put("service", { ...service, ...getRollbackStatus(service, message, now) });
     return { warnings: stop === undefined ? [] : [stop] };
   }
