@@ -16,7 +16,7 @@ import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isCommand } from "../../model/task/role.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";
-import { isMoveActive } from "../../model/volume/move.ts";
+import { isMoveActive } from "../../model/volume/switch.ts";
 import { getNetworks } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { getRoutes } from "../store/routes.ts";
@@ -107,6 +107,9 @@ export class AssignmentChanges {
         this.#collectTaskChange(pair.row, pair.before);
         this.#collectReplacement(pair.row, pair.before);
         return;
+      case "replica":
+        for (const row of [pair.row, pair.before]) if (isMoveActive(row?.switch)) this.own.add(row.switch.to);
+        return;
       case "network":
         this.networks.add(asId(pair.id));
         return;
@@ -138,8 +141,9 @@ export class AssignmentChanges {
   }
 
   #collectServiceChange(row: Service | undefined, before: Service | undefined): void {
+    for (const move of this.#view.switches())
+      if (isMoveActive(move) && move.serviceId === row?.id) this.own.add(move.to);
     for (const service of [row, before]) {
-      if (isMoveActive(service?.move)) this.own.add(service.move.to);
       if (service === undefined || getServiceFingerprint(row) === getServiceFingerprint(before)) continue;
       this.#markService(
         service.id,

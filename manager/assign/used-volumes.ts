@@ -46,5 +46,5 @@ export function findUsedVolumeReaders(view: IndexedView, change: RowChange): rea
   const copies = specs
     .flatMap(({ TaskTemplate }) => listSpecMounts(TaskTemplate))
     .flatMap(({ name }) => [...view.volumesNamed(name)]);
-  return [...copies, ...view.find("replica", "service", change.id)].map(({ nodeId }) => nodeId);
+  return [...copies, ...view.find("replica", "service", change.id)].flatMap(({ nodeId }) => nodeId ?? []);
 }

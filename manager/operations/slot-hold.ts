@@ -1,12 +1,11 @@
 import { precondition } from "../../base/error.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
+import type { ServiceId } from "../../base/id.ts";
 import { findSlotHold, listReleasedServices, type SlotHold } from "../../model/service/hold.ts";
-import { getMode, type Service } from "../../model/service/service.ts";
+import { getMode } from "../../model/service/service.ts";
 import { isCommand } from "../../model/task/role.ts";
 import { isTerminal } from "../../model/task/task.ts";
 import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
-import { listSidecarTasks } from "../volume/sidecars.ts";
 
 /**
  * Keeps a slot stopped by placing a hold on it. The planner stops the slot's tasks, and starts no new task in the slot
@@ -38,17 +37,6 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
     throw precondition(`${name} of service ${Name} is running: retry when it has finished`);
   }
   draft.put("service", { ...service, holds: [...(service.holds ?? []).filter((other) => other !== current), hold] });
-}
-
-/** Extends the hold on a replica to the sidecars that read its volumes on that node. */
-export function holdSidecars(
-  draft: Draft,
-  service: Service,
-  { nodeId, names }: { readonly nodeId: NodeId; readonly names: readonly string[] },
-  owner: string,
-): void {
-  for (const { serviceId, slot } of listSidecarTasks(draft, service, nodeId, names))
-    holdSlot(draft, serviceId, { owner, slot, reason: `a switch of the data of service ${service.spec.Name}` });
 }
 
 /**

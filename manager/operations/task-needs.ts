@@ -13,8 +13,8 @@ import {
 import type { Service } from "../../model/service/service.ts";
 import type { Mount } from "../../model/service/spec.ts";
 import { listSpecMounts, normalizePath } from "../../model/volume/data-mount.ts";
-import type { ActiveMove } from "../../model/volume/move.ts";
 import type { OutsideDataReport } from "../../model/volume/move-protocol.ts";
+import type { MoveSwitch } from "../../model/volume/switch.ts";
 import { listCopiedMounts, omitCopiedData } from "../volume/copied-mounts.ts";
 import { expandVolumeName, getNextTask, getTemplateNode } from "../volume/copies.ts";
 
@@ -29,7 +29,7 @@ interface HostPath {
 export function listRequiredPaths(
   view: View,
   service: Service,
-  { slot, to }: Pick<ActiveMove, "slot" | "to">,
+  { slot, to }: Pick<MoveSwitch, "slot" | "to">,
 ): readonly HostPath[] {
   const node = getTemplateNode(to, view.node(to));
   return listActiveSpecs(service).flatMap((spec): HostPath[] => {
@@ -60,7 +60,7 @@ export function listHostPorts(service: Service): readonly string[] {
 export function findOutsideDataProblem(
   view: View,
   row: Service,
-  { slot, from }: Pick<ActiveMove, "slot" | "from">,
+  { slot, from }: Pick<MoveSwitch, "slot" | "from">,
   { hasContainer, data }: OutsideDataReport,
 ): string | undefined {
   const service = getServingService(row);

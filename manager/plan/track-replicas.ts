@@ -6,6 +6,7 @@ import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
 import { type DataMount, isKeptTarget, keepsAnonymousVolumes } from "../../model/volume/data-mount.ts";
+import { isFailoverInPlace } from "../../model/volume/switch.ts";
 import type { Draft } from "../store/draft.ts";
 import { expandMounts, getTemplateNode } from "../volume/copies.ts";
 import { listSlots } from "../volume/slot-data.ts";
@@ -20,7 +21,7 @@ export function recordReplica(draft: Draft, task: Task, now: Instant): void {
   const row = draft.replica(serviceId, slot);
   // A command may mount other volumes than the replica, and a late report must not undo a newer task or a switch.
   const isLate = row?.earlierTaskIds.includes(task.id) === true || (!isDesiredAlive(task) && row?.nodeId !== nodeId);
-  if (row !== undefined && (!isReplica(task) || isLate)) return;
+  if (row?.nodeId !== undefined && (!isReplica(task) || isLate)) return;
   const used = expandMounts(task, getTemplateNode(nodeId, draft.node(nodeId)));
   const current = row ?? createReplica({ serviceId, slot, nodeId }, now);
   const isUnused = ({ name }: DataMount): boolean => !used.some((mount) => mount.name === name);
@@ -42,10 +43,12 @@ export function releaseReplicas(draft: Draft, service: Service, now: Instant): v
   for (const row of rows) store(draft, withReleasedVolumes(row, service, exists(row), now));
 }
 
-/** Deletes the rows of a deleted service. A row with released volumes stays until those have expired. */
+/** Deletes the rows of a deleted service. A row stays while it has released volumes, or a switch to undo. */
 export function dropReplicas(draft: Draft, { id }: Service): void {
   for (const row of [...draft.replicasOf(id)])
-    if (!row.released.some(({ name }) => draft.has("volume", "name", name))) draft.drop("replica", row.id);
+    if (isFailoverInPlace(row.switch)) continue;
+    else if (row.released.some(({ name }) => draft.has("volume", "name", name))) store(draft, omit(row, ["switch"]));
+    else draft.drop("replica", row.id);
 }
 
 /** Forgets a released volume when its last copy is gone. */
@@ -53,7 +56,8 @@ export function forgetReleasedVolume(draft: Draft, name: string): void {
   if (draft.has("volume", "name", name)) return;
   for (const row of [...draft.releasedReplicas()]) {
     const released = row.released.filter((volume) => volume.name !== name);
-    if (released.length === 0 && draft.service(row.serviceId) === undefined) draft.drop("replica", row.id);
+    if (released.length === 0 && (draft.service(row.serviceId) ?? row.switch) === undefined)
+      draft.drop("replica", row.id);
     else store(draft, { ...row, released });
   }
 }

@@ -64,12 +64,10 @@ function updateCopiesForChange(draft: Draft, change: Change, now: Instant): void
 }
 
 function updateCopiesForService(draft: Draft, service: Service, now: Instant): void {
-  if (service.removedAt !== undefined) {
-    // The record of a move or a failover is deleted with its service, possibly before it has released the sidecars.
-    for (const { owner } of service.holds ?? [])
-      if (owner === service.move?.id || owner === service.failover?.standbyId)
-        for (const released of listReleasedServices(draft.services(), owner)) draft.put("service", released);
-  }
+  // A switch is deleted with its service, possibly before it has released the sidecars. A restore's run outlives both.
+  for (const { id, serviceId, source } of service.removedAt === undefined ? [] : draft.switches())
+    if (serviceId === service.id && source !== "backup")
+      for (const released of listReleasedServices(draft.services(), id)) draft.put("service", released);
   const before = draft.before("service", service.id);
   if (before === undefined || (before.spec === service.spec && before.removedAt === service.removedAt)) return;
   releaseReplicas(draft, service, now);

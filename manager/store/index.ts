@@ -19,7 +19,6 @@ import { holdsAddresses, isAssigned, isLive, type Task, taskStates } from "../..
 import { isChosenEmpty, isDeletedCopy, mayBeMounted } from "../../model/volume/copy-state.ts";
 import { listSpecMounts, listTaskSources } from "../../model/volume/data-mount.ts";
 import { getMissingMark } from "../../model/volume/mark.ts";
-import { isMoveInProgress } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { listVolumeRoleKeys } from "../../model/volume/roles.ts";
 import { type FeatureTrait, featureIndexes, getFeatureTraits } from "./feature-tables.ts";
@@ -133,6 +132,7 @@ export const indexes = {
   replica: {
     service: (replica) => replica.serviceId,
     node: (replica) => replica.nodeId,
+    switching: (replica) => replica.switch && "yes",
     released: (replica) => (replica.released.length > 0 ? "yes" : undefined),
   },
   ...featureIndexes,
@@ -184,7 +184,7 @@ function publishedPorts(service: Service): readonly PortConfig[] {
  */
 function getTraits(
   service: Service,
-): readonly ("everywhere" | "balanced" | "ingress" | "routed" | "moving" | "movable" | FeatureTrait | "removed")[] {
+): readonly ("everywhere" | "balanced" | "ingress" | "routed" | "movable" | FeatureTrait | "removed")[] {
   if (service.removedAt !== undefined) return ["removed"];
   const { Global, GlobalJob } = service.spec.Mode;
   const published = service.endpoint.ports.some((port) => port.PublishMode === "ingress");
@@ -192,7 +192,6 @@ function getTraits(
     ...(Global === undefined && GlobalJob === undefined ? [] : (["everywhere"] as const)),
     ...(getServiceSettings(service.spec).isAutoRebalanced ? (["balanced"] as const) : []),
     ...getFeatureTraits(service),
-    ...(isMoveInProgress(service.move) ? (["moving"] as const) : []),
     ...(movesVolumesOnDrain(service.spec) ? (["movable"] as const) : []),
     ...(published ? (["ingress"] as const) : []),
     ...(getServiceSettings(service.spec).routes.length > 0 ? (["routed"] as const) : []),

@@ -13,6 +13,7 @@ import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
 import { type VolumeRole, volumeRoleKey } from "../../model/volume/roles.ts";
+import type { DataSwitch } from "../../model/volume/switch.ts";
 import { FeatureView } from "./feature-tables.ts";
 import { addressKey, type IndexName, indexes, nameKey, tableNames } from "./index.ts";
 import { type IndexingMode, Table } from "./table.ts";
@@ -144,6 +145,9 @@ export abstract class BaseView extends FeatureView implements IndexedView {
   }
   releasedReplicas(): Iterable<StoredReplica> {
     return this.find("replica", "released", "yes");
+  }
+  switches(): readonly DataSwitch[] {
+    return this.find("replica", "switching", "yes").flatMap((replica) => replica.switch ?? []);
   }
   servicesMounting(source: string): Iterable<Service> {
     return this.find("service", "volume", source);

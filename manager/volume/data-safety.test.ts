@@ -3,6 +3,7 @@ import { asId } from "../../base/id.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { attractsTasks } from "../../model/volume/copy-state.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
+import { findMove } from "../../model/volume/switch.ts";
 import { findProblems } from "../api/overview/problem.ts";
 import { describeNewerCopies } from "../features/backups/restore-plan.ts";
 import { findRetryableReturn } from "../features/moves/move-start.ts";
@@ -50,7 +51,7 @@ test("retries a return that failed because a node is down, until the user cancel
   for (const line of ["work", "holds m1 data", "nodes w1", "store w1", "holds w1"]) scenario.run(line);
   const getService = () => world.state.serviceByName("db");
   const { id } = getService();
-  const advance = (step) => world.mustRun({ kind: "advanceMove", id, moveId: getService().move.id, step });
+  const advance = (step) => world.mustRun({ kind: "advanceMove", id, moveId: findMove(world.state, id).id, step });
   world.mustRun({ kind: "moveService", id, nodeId: asId("w1") });
   advance({ kind: "stop" });
   scenario.run("work");

@@ -23,9 +23,10 @@ import {
   isPermanentOldCopy,
   mayHoldLocalData,
 } from "../../model/volume/copy-state.ts";
-import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
+import type { VolumeMove } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { type CompleteStandby, isKeptForUser, listCompleteStandbys } from "../../model/volume/standby.ts";
+import { findSwitch, isMoveActive, type MoveSwitch } from "../../model/volume/switch.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { listCopiedMounts } from "./copied-mounts.ts";
 import { findMountingTasks, followsVolumes, getAvailability, isDetached } from "./copies.ts";
@@ -39,7 +40,7 @@ import { getSlotTasks, getSlotVolumes, locateSlotData } from "./slot-data.ts";
  * The preconditions of a volume move. The leader checks them when the move starts, and again after every Raft commit.
  */
 
-export type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to" | "returnOf">;
+export type MovePlan = Pick<MoveSwitch, "slot" | "volumes" | "from" | "to" | "returnOf">;
 
 /**
  * Whether a task of this slot may start or keep running on its drained node. This is allowed if the slot's volumes are
@@ -47,7 +48,7 @@ export type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to" | "re
  */
 export function staysDuringDrain(view: View, service: Service, task: Task, node: Node): boolean {
   if (node.spec.Availability !== "drain" || isImmediateDrain(node)) return false;
-  if (isMoveActive(service.move) && service.move.slot === task.slot) return true;
+  if (isMoveActive(view.replica(service.id, task.slot)?.switch)) return true;
   return (
     movesVolumesOnDrain(service.spec) &&
     (hasNodeVolumes(task.spec) || listHoldingMounts(view, service, task.slot, node.id).length > 0)
@@ -202,9 +203,11 @@ export function listOldCopiesToKeep(
 }
 
 /** Returns the move that has reserved the copy, unless its service has started another move since then. */
-export function findReservingMove(view: View, copy: Volume): Service["move"] {
+export function findReservingMove(view: View, copy: Volume): Pick<VolumeMove, "from" | "stoppedAt"> | undefined {
   const id = getReservation(copy)?.by;
-  return id === undefined ? undefined : [...view.services()].find(({ move }) => move?.id === id)?.move;
+  if (id === undefined) return undefined;
+  const running = findSwitch(view, id);
+  return running?.source === "live" ? running : [...view.services()].find(({ move }) => move?.id === id)?.move;
 }
 
 /** Returns the source node of the move that has reserved the copy. */
@@ -244,13 +247,13 @@ function findLostSourceOfCopy(view: View, installed: Volume): string | undefined
 }
 
 /** Checks whether an active move can continue, and returns the reason if it cannot. */
-export function findMoveProblem(view: View, service: Service, move: ActiveMove): string | undefined {
+export function findMoveProblem(view: View, service: Service, move: MoveSwitch): string | undefined {
   if (service.removedAt !== undefined) return "the service was removed";
   // A sidecar that has started since the replica was stopped would keep reading the old copy.
   const isHeld = ({ serviceId, slot }: Task): boolean =>
     view.service(serviceId)?.holds?.some((hold) => hold.slot === slot && hold.owner === move.id) === true;
   const mayShare = (task: Task, name: string): boolean =>
-    isSidecar(view, service, task, name) && (move.state !== "switching" || isHeld(task));
+    isSidecar(view, service, task, name) && (move.phase !== "switching" || isHeld(task));
   return (
     findServiceProblem(service) ??
     findSourceProblem(view, service, move, { mayShare }) ??
@@ -260,10 +263,8 @@ export function findMoveProblem(view: View, service: Service, move: ActiveMove):
 }
 
 /** Whether the slot may be stopped now, without interfering with another operation or violating `skein.min-available`. */
-export function mayStopSlot(view: View, service: Service, slot: number): boolean {
-  const id = service.move?.id;
-  if (findBlocker(view, service, { kind: "move", slot, ...(id !== undefined && { id }) }) !== undefined) return false;
-  return keepsMinAvailable(view, service, slot);
+export function mayStopSlot(view: View, service: Service, { id, slot }: MoveSwitch): boolean {
+  return findBlocker(view, service, { kind: "move", slot, id }) === undefined && keepsMinAvailable(view, service, slot);
 }
 
 /** Whether stopping the slot leaves as many tasks running as `skein.min-available` requires. */
@@ -277,7 +278,7 @@ export function keepsMinAvailable(view: View, service: Service, slot: number): b
  * Whether the slot has stopped using the volumes on both nodes of the move. A task on another node does not count: if
  * the replica was recovered from a lost node, its task there never reports that it has stopped.
  */
-export function hasSlotStopped(view: View, service: Service, { slot, from, to, volumes }: ActiveMove): boolean {
+export function hasSlotStopped(view: View, service: Service, { slot, from, to, volumes }: MoveSwitch): boolean {
   if (listSidecarTasks(view, service, from, volumes).length > 0) return false;
   return getSlotTasks(view, service, slot)
     .filter(({ nodeId }) => nodeId === undefined || nodeId === from || nodeId === to)

@@ -24,6 +24,7 @@ import {
   listStandbyCopies,
   listUnownedStandbys,
 } from "../../model/volume/standby.ts";
+import { findMove, listFailovers } from "../../model/volume/switch.ts";
 import { followsVolumes, getAvailability, getSlotTask, getTemplateNode, getVolumeNames, isDetached } from "./copies.ts";
 import {
   describeMovedCopy,
@@ -130,7 +131,8 @@ export function findRecoveryHint(view: View, copy: Volume, users: readonly Servi
 
 /** Only the target of a failed move knows whether it has received all of the data. */
 function listCleanupFixes(view: View, { names, serviceName }: LostData): readonly string[] {
-  const move = view.serviceByName(serviceName)?.move;
+  const service = view.serviceByName(serviceName);
+  const move = service && (findMove(view, service.id) ?? service.move);
   if (move?.stoppedAt === undefined) return [];
   const copy = names
     .flatMap((name) => [...view.volumesNamed(name)])
@@ -236,9 +238,7 @@ export function findNewerStandbyHint(
 
 /** Whether a failover will make its standby copy the current copy of this volume. */
 export function isFailingOver(view: View, name: string): boolean {
-  return [...view.services()].some(
-    ({ failover }) => failover?.state === "installing" && view.standby(failover.standbyId)?.volumes.includes(name),
-  );
+  return listFailovers(view).some(({ volumes }) => volumes.includes(name));
 }
 
 /** Whether a switch to a standby copy on the same node, or the undoing of that switch, creates this volume again. */

@@ -3,8 +3,8 @@ import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { isLeftover, parseStagingName } from "../../model/operation/staging.ts";
 import { attractsTasks, getReservation, isChosenCopy, mayHoldLocalData } from "../../model/volume/copy-state.ts";
-import { isMoveInProgress } from "../../model/volume/move.ts";
 import { getRestoredVolume } from "../../model/volume/move-protocol.ts";
+import { listMoves } from "../../model/volume/switch.ts";
 import { createUserLookup, findMountingTasks, getAvailability, isDetached } from "./copies.ts";
 
 /** Throws unless `skein volume rm` may delete the copy. `force` accepts the loss of a last usable copy. */
@@ -39,11 +39,7 @@ function findRemovalProblem(view: View, copy: Volume, force: boolean): string | 
     return `it is a current copy, which no service mounts, but a later deploy would use: to delete its data, run ${forget}, and then "skein volume rm ${name} --node ${hostname}"`;
   if (getAvailability(view, copy) !== "available") return "the node is not ready: retry when it is back";
   if (findMountingTasks(view, copy).length > 0) return "a task still uses it: retry when that task has stopped";
-  if (
-    [...view.services()].some(
-      ({ move }) => isMoveInProgress(move) && move.from === nodeId && move.volumes.includes(name),
-    )
-  )
+  if (listMoves(view).some(({ from, volumes }) => from === nodeId && volumes.includes(name)))
     return "a move in progress may return to it: retry when the move has ended";
   if (force || copy.content === "empty") return undefined;
   const isUsable = (other: Volume): boolean =>

@@ -5,7 +5,7 @@ import { getNodeName } from "../../model/node/description.ts";
 import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
-import type { ActiveMove } from "../../model/volume/move.ts";
+import type { MoveSwitch } from "../../model/volume/switch.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { followsVolumes } from "./copies.ts";
 import { listSidecarTasks } from "./sidecars.ts";
@@ -13,7 +13,7 @@ import { getSlotVolumes, listVolumeSlots, locateSlotData } from "./slot-data.ts"
 
 /* A service that shares a moved volume follows that volume, so it must be able to run on the target too. */
 
-type MovePlan = Pick<ActiveMove, "volumes" | "from" | "to" | "returnOf">;
+type MovePlan = Pick<MoveSwitch, "volumes" | "from" | "to" | "returnOf">;
 
 interface SharingSlot {
   readonly service: Service;

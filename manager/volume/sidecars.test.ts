@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { isLive } from "../../model/task/task.ts";
+import { findMove } from "../../model/volume/switch.ts";
 import { createCluster } from "../features/standby/test/cluster.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
@@ -22,7 +23,7 @@ function setUp(options = "replicas=1") {
     cluster.run({
       kind: "advanceMove",
       id: cluster.service.id,
-      moveId: cluster.service.move.id,
+      moveId: findMove(cluster.state, cluster.service.id).id,
       step: { kind: "stop" },
     });
     cluster.settle();

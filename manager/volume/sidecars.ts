@@ -8,7 +8,7 @@ import type { Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import type { Task } from "../../model/task/task.ts";
 import { listSpecMounts } from "../../model/volume/data-mount.ts";
-import { isMoveInProgress } from "../../model/volume/move.ts";
+import { findMove } from "../../model/volume/switch.ts";
 import { expandVolumeName, findMountingTasks, followsVolumes, getTemplateNode } from "./copies.ts";
 
 /*
@@ -42,7 +42,7 @@ export function isSidecar(view: View, owner: Service, task: Task, name: string):
     service.spec.Mode.Replicated !== undefined &&
     followsVolumes(service) &&
     getServiceSettings(service.spec).minAvailable === 0 &&
-    !isMoveInProgress(service.move)
+    findMove(view, service.id) === undefined
   );
 }
 

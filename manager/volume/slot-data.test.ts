@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { findMove } from "../../model/volume/switch.ts";
 import { findLastNode } from "../operations/replica.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { listSlots } from "./slot-data.ts";
@@ -20,7 +21,7 @@ test("keeps every replica with its own data when a service is scaled to zero", (
   }
   expect(scenario.run("move db w1")).toContain("select a replica with --slot (1, 2)");
   scenario.run("move db w1 2");
-  expect(state.serviceByName("db").move.volumes).toEqual(["data2"]);
+  expect(findMove(state, state.serviceByName("db").id).volumes).toEqual(["data2"]);
 });
 
 test("counts replicas that shared one copy once when a service is scaled to zero", () => {

@@ -8,6 +8,7 @@ import { getStandbyState, type StandbyState } from "../../model/volume/copy-stat
 import type { EmptiedEvent } from "../../model/volume/emptied-volumes.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import type { PauseOverrun, Standby } from "../../model/volume/standby.ts";
+import { findSwitch } from "../../model/volume/switch.ts";
 
 /* The only module that writes standby rows. See docs/internals/volumes.md for the transitions. */
 
@@ -51,7 +52,7 @@ export type StandbyResult =
 export type StandbyEvent =
   | StandbyResult
   /** `record` stores a new standby, or a change that does not affect the state. */
-  | { readonly kind: "record" | "drop" | "retire" | "discard" | "commit" | "restore" }
+  | { readonly kind: "record" | "drop" | "retire" | "discard" | "install" | "commit" | "restore" }
   /** The source has gone back in time. */
   | { readonly kind: "keep-newer" }
   | {
@@ -59,8 +60,7 @@ export type StandbyEvent =
       readonly to: NodeId;
       readonly capturedAt: Instant;
       readonly refreshCounts?: readonly RefreshCount[];
-    }
-  | { readonly kind: "install"; readonly isInPlace: boolean };
+    };
 
 /** The states in which the leader's decisions may occur. The result of a step on a node can arrive in any state. */
 const legalStates: Readonly<Partial<Record<StandbyEvent["kind"], readonly StandbyState[]>>> = {
@@ -78,7 +78,7 @@ export function applyStandbyEvent(draft: StandbyStore, standby: Standby, event: 
     legalStates[event.kind]?.includes(state) !== false,
     `the event ${event.kind} does not occur in the state ${state} of standby ${standby.id}`,
   );
-  const next = getNextRow(standby, event, now);
+  const next = getNextRow(draft, standby, event, now);
   if (next === undefined) draft.drop("standby", standby.id);
   // A repeated check must not cause a Raft entry.
   else if (event.kind !== "taskChecked" || !isSame(next, standby)) draft.put("standby", next);
@@ -91,11 +91,10 @@ export function outdateStandbys(draft: StandbyStore, serviceId: ServiceId, slot:
       applyStandbyEvent(draft, standby, { kind: "restore" }, now);
 }
 
-const installFields = ["isInstalling", "isInPlace"] as const;
 /** These fields limit the kept copies of a volume that loses its files in normal use. A restore disproves normal use. */
 const spoolFields = ["emptyAt", "shrunkAt", "wipedOnce"] as const;
 
-function getNextRow(standby: Standby, event: StandbyEvent, now: Instant): Standby | undefined {
+function getNextRow(view: View, standby: Standby, event: StandbyEvent, now: Instant): Standby | undefined {
   switch (event.kind) {
     case "record":
       return standby;
@@ -110,15 +109,15 @@ function getNextRow(standby: Standby, event: StandbyEvent, now: Instant): Standb
     case "discard":
       return omit(standby, ["capturedAt"]);
     case "install":
-      return { ...standby, isInstalling: true, ...(event.isInPlace && { isInPlace: true }) };
+      return { ...standby, isInstalling: true };
     case "commit":
-      return { ...omit(standby, ["capturedAt", ...installFields]), retiredAt: now };
+      return { ...omit(standby, ["capturedAt", "isInstalling"]), retiredAt: now };
     case "reverted":
-      return event.hasCopy ? omit(standby, installFields) : getNextRow(standby, { kind: "commit" }, now);
+      return event.hasCopy ? omit(standby, ["isInstalling"]) : getNextRow(view, standby, { kind: "commit" }, now);
     case "restore":
       return { ...omit(standby, ["attemptedAt", "pauseDebtMs", "overrun", ...spoolFields]), restoredAt: now };
     case "report":
-      return withReport(standby, event);
+      return withReport(view, standby, event);
     case "removed":
       return { ...standby, cleanedNodes: [...(standby.cleanedNodes ?? []), event.nodeId] };
     case "checked":
@@ -143,13 +142,13 @@ function withEmptiedVolumes(standby: Standby, { names, wipedNames = [], shrunkNa
   };
 }
 
-function withReport(standby: Standby, event: StandbyEvent & { kind: "report" }): Standby {
+function withReport(view: View, standby: Standby, event: StandbyEvent & { kind: "report" }): Standby {
   const reported = omit(event, ["kind"]);
   if (event.to === standby.to) return { ...omit(standby, ["isMissing"]), ...reported };
   // This also revives a discarded copy, because the other copies may have been lost while the host was absent.
   const rejoined = { ...omit(standby, ["isMissing", "error", "targetFailures"]), ...reported };
   // The reservations of an interrupted failover are void for the new ID, so only a switch in place can be undone.
-  return standby.isInPlace === true ? rejoined : omit(rejoined, ["isInstalling"]);
+  return findSwitch(view, standby.id)?.phase === "undoing" ? rejoined : omit(rejoined, ["isInstalling"]);
 }
 
 function withTaskCheck(

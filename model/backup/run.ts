@@ -59,8 +59,6 @@ export interface BackupRun
   readonly volumes: readonly string[];
   /** For a restore: the dump is loaded into the running primary, and `volumes` is empty. */
   readonly loadsIntoPrimary?: true;
-  /** For a recovery: the nodes whose copies of the volumes are marked as abandoned. */
-  readonly abandoned?: readonly NodeId[];
   /** The time when the backup run stopped the task. */
   readonly heldAt?: Instant;
   readonly downtimeMs?: number;

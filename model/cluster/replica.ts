@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import type { DataMount } from "../volume/data-mount.ts";
+import type { DataSwitch } from "../volume/switch.ts";
 import { type Meta, newMeta } from "./meta.ts";
 
 /** The home of a replica slot that has data. The row outlives the slot's tasks. */
@@ -11,14 +12,18 @@ export interface StoredReplica {
   readonly meta: Meta;
   readonly serviceId: ServiceId;
   readonly slot: number;
-  /** The node on which the replica last ran, or to which its data has been switched since then. */
-  readonly nodeId: NodeId;
+  /**
+   * The node on which the replica last ran, or to which its data has been switched since then. Absent only during the
+   * switch that gives a new replica its first data.
+   */
+  readonly nodeId?: NodeId;
   /** The data mounts of the replica's last task. Only this row records which anonymous volumes the replica owns. */
   readonly mounts: readonly DataMount[];
   /** The anonymous volumes that no task needs, because the slot or the mount is gone. They expire. */
   readonly released: readonly ReleasedVolume[];
   /** The slot's tasks at the time when its data was last switched. These tasks have used the previous copy. */
   readonly earlierTaskIds: readonly TaskId[];
+  readonly switch?: DataSwitch;
 }
 
 interface ReleasedVolume extends DataMount {

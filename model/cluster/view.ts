@@ -13,6 +13,7 @@ import type { Stack, StackPlan, StackSpec, StackView } from "../stack/stack.ts";
 import type { Task } from "../task/task.ts";
 import type { VolumeRole } from "../volume/roles.ts";
 import type { Standby } from "../volume/standby.ts";
+import type { DataSwitch } from "../volume/switch.ts";
 import type { Grant } from "./access.ts";
 import type { Alert } from "./alert.ts";
 import type { AuditBatch } from "./audit.ts";
@@ -95,6 +96,7 @@ export interface View extends StackView {
   replicasOf(serviceId: ServiceId): Iterable<StoredReplica>;
   /** The replicas with anonymous volumes that will expire. */
   releasedReplicas(): Iterable<StoredReplica>;
+  switches(): readonly DataSwitch[];
   /** Returns the services that mount a local volume with this source. */
   servicesMounting(source: string): Iterable<Service>;
   /** Returns the services with this role on a local volume, or any `max` of them. */

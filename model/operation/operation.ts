@@ -1,6 +1,6 @@
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../backup/run.ts";
-import type { Change, View } from "../cluster/view.ts";
+import type { Change, Rows, View } from "../cluster/view.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import { getHostname } from "../node/description.ts";
 import { getRequestedService, isCanaryPhase } from "../release/hold.ts";
@@ -12,7 +12,7 @@ import { findUnfinishedRevision } from "../stack/stack.ts";
 import { isCommand } from "../task/role.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../task/task.ts";
 import { listSpecMounts } from "../volume/data-mount.ts";
-import { isMoveInProgress } from "../volume/move.ts";
+import type { DataSwitch } from "../volume/switch.ts";
 
 export type OperationKind =
   /** A rolling update or a rollback. */
@@ -33,7 +33,7 @@ export type OperationKind =
   | "stackAction";
 
 /**
- * Work on a service that takes time. Operations are derived from the stored service, tasks and backup runs. They are
+ * Work on a service that takes time. Operations are derived from the stored service, tasks, switches and runs. They are
  * not stored themselves, so they cannot become outdated.
  */
 export interface Operation {
@@ -59,13 +59,17 @@ export interface Operation {
 }
 
 /** The stored objects from which operations are derived. */
-export type OperationView = Pick<View, "node" | "stack" | "tasksOfService" | "unfinishedBackupRuns">;
+export type OperationView = Pick<View, "node" | "stack" | "switches" | "tasksOfService" | "unfinishedBackupRuns">;
 
 /** Returns the service whose operations the change affects, other than through the service's own row and tasks. */
 export function findOperatedService(
   change: Change,
-  draft: { before(table: "backupRun", id: string): BackupRun | undefined },
+  draft: { before<Table extends "backupRun" | "replica">(table: Table, id: string): Rows[Table] | undefined },
 ): ServiceId | undefined {
+  if (change.table === "replica") {
+    const [before, after] = [draft.before("replica", change.id)?.switch, change.row?.switch];
+    return before?.phase === after?.phase ? undefined : (after ?? before)?.serviceId;
+  }
   const run = change.table === "backupRun" ? change.row : undefined;
   if (run === undefined) return undefined;
   const before = draft.before("backupRun", run.id);
@@ -78,7 +82,8 @@ export function listOperations(view: OperationView, service: Service): readonly 
   const runs = [...view.unfinishedBackupRuns()]
     .filter((run) => run.service?.id === service.id && (run.kind === "backup" || isRestoreOrRecovery(run)))
     .sort((left, right) => left.number - right.number);
-  const dataOperations = [...listMoves(view, service), ...listFailovers(view, service), ...runs.map(fromRun)].map(
+  const switches = view.switches().filter(({ serviceId }) => serviceId === service.id);
+  const dataOperations = [...switches.flatMap((each) => fromSwitch(view, service, each)), ...runs.map(fromRun)].map(
     (operation) =>
       findSlotHold(service, operation.slot)?.owner === operation.id
         ? { ...operation, stopsReplica: true as const }
@@ -169,21 +174,18 @@ function runsCommand(view: OperationView, task: Task): boolean {
   return !isUnkillable && task.nodeId !== undefined && view.node(task.nodeId)?.status.state !== "down";
 }
 
-function listMoves(view: OperationView, { spec, move }: Service): readonly DataOperation[] {
-  if (!isMoveInProgress(move)) return [];
-  const target = view.node(move.to);
-  const name = `the ${move.returnOf === undefined ? "move" : "return"} to ${target === undefined ? move.to : getHostname(target)}`;
+/** A restore is listed through its run, which also exists before the switch. */
+function fromSwitch(view: OperationView, { spec }: Service, each: DataSwitch): readonly DataOperation[] {
+  if (each.source === "backup" || each.phase === "undoing") return [];
+  const { id, slot, to } = each;
+  const target = view.node(to);
+  const hostname = target === undefined ? to : getHostname(target);
+  if (each.source === "standby")
+    return [{ kind: "restore", name: `the failover to ${hostname}`, id, slot, nodeId: to }];
+  const name = `the ${each.returnOf === undefined ? "move" : "return"} to ${hostname}`;
   const cancelCommand = `skein service move --cancel ${spec.Name}`;
   // Once the move is committed, the data is on the target, and a recovery must be possible if that node fails.
-  const nodeId = move.pendingStart === undefined ? undefined : move.to;
-  return [{ kind: "move", name, id: move.id, slot: move.slot, cancelCommand, ...(nodeId && { nodeId }) }];
-}
-
-function listFailovers(view: OperationView, { failover }: Service): readonly DataOperation[] {
-  if (failover?.state !== "installing") return [];
-  const { standbyId: id, slot, to } = failover;
-  const target = view.node(to);
-  return [{ kind: "restore", name: `the failover to ${target ? getHostname(target) : to}`, id, slot, nodeId: to }];
+  return [{ kind: "move", name, id, slot, cancelCommand, ...(each.phase === "starting" && { nodeId: to }) }];
 }
 
 function fromRun({ id, kind, slot, state, step, nodeId, waitingFor, isLocked }: BackupRun): DataOperation {

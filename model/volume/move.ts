@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 
-/** A move of one replica's volumes to another node. Each service stores its current or most recent move. */
+/** The result of a service's last move. The next move deletes it. A move in progress is a `MoveSwitch`. */
 export interface VolumeMove {
   readonly id: string;
   readonly slot: number;
@@ -10,11 +10,7 @@ export interface VolumeMove {
   readonly from: NodeId;
   /** The target node. Absent only if the move was triggered by a node drain and could not start. */
   readonly to?: NodeId;
-  /**
-   * During `copying`, the task keeps running. During `switching`, the task is stopped and the remaining changes are
-   * copied.
-   */
-  readonly state: "copying" | "switching" | "completed" | "failed";
+  readonly state: "completed" | "failed";
   readonly startedAt: Instant;
   /** The time when the replica was stopped for the final copy pass. */
   readonly stoppedAt?: Instant;
@@ -22,13 +18,11 @@ export interface VolumeMove {
   readonly error?: string;
   /** Set if a node drain started the move. The value is the attempt number, starting at 1. */
   readonly drainAttempt?: number;
-  /** Set on a completed move until the task has started on the target. */
-  readonly pendingStart?: InstalledVolumes;
   /**
    * Set if this move takes the data back, because the task did not start after the previous move. Once the data is
    * back, the previous move is stored again, as failed.
    */
-  readonly returnOf?: InstalledVolumes & { readonly id: string; readonly error: string };
+  readonly returnOf?: MoveReturn;
   /** On a return, the number of times that the leader may still start it again after a failure. */
   readonly retriesLeft?: number;
   /**
@@ -38,26 +32,11 @@ export interface VolumeMove {
   readonly keptVolumes?: readonly string[];
 }
 
+export type MoveReturn = InstalledVolumes & { readonly id: string; readonly error: string };
+
 interface InstalledVolumes {
   /** The fingerprints of the volumes on the target before the task could write to them. Empty if they are unknown. */
   readonly fingerprints: readonly string[];
-}
-
-export type StartingMove = VolumeMove & { readonly to: NodeId; readonly pendingStart: InstalledVolumes };
-
-export function isMoveStarting(move: VolumeMove | undefined): move is StartingMove {
-  return move?.pendingStart !== undefined;
-}
-
-/** Whether the move is copying data, or is waiting for the task to start on the target. */
-export function isMoveInProgress(move: VolumeMove | undefined): move is ActiveMove | StartingMove {
-  return isMoveActive(move) || isMoveStarting(move);
-}
-
-export type ActiveMove = VolumeMove & { readonly to: NodeId; readonly state: "copying" | "switching" };
-
-export function isMoveActive(move: VolumeMove | undefined): move is ActiveMove {
-  return move?.state === "copying" || move?.state === "switching";
 }
 
 /**
@@ -88,10 +67,12 @@ export type MoveCommand =
 export type MoveStep =
   | { readonly kind: "stop" }
   /** `fingerprints` has one entry for each of the move's volumes. */
-  | ({ readonly kind: "commit"; readonly fingerprints: readonly string[] } & Pick<
-      VolumeMove,
-      "pendingStart" | "keptVolumes"
-    >)
+  | {
+      readonly kind: "commit";
+      readonly fingerprints: readonly string[];
+      readonly pendingStart?: InstalledVolumes;
+      readonly keptVolumes?: readonly string[];
+    }
   /** Ends a move whose task has started on the target. */
   | { readonly kind: "confirm" }
   /** Starts a failed return again. */

@@ -77,10 +77,8 @@ export interface Standby {
   readonly retiredAt?: Instant;
   /** The nodes that have deleted their files of a retired standby. */
   readonly cleanedNodes?: readonly NodeId[];
-  /** Set from the start of a failover until it is committed or undone. The files may be in the service's volumes. */
+  /** Set while the files may be in the service's volumes. After a failed failover, that lasts until the node undoes it. */
   readonly isInstalling?: true;
-  /** Set with `isInstalling` if the copy replaces the replica's current volumes on the same node. */
-  readonly isInPlace?: true;
 }
 
 export interface PauseOverrun {
@@ -105,15 +103,15 @@ export const lastCopyRetentionMs = 7 * 24 * 3_600_000;
 
 export type CompleteStandby = Standby & Required<Pick<Standby, "to" | "capturedAt">>;
 
-/** A switch to the standby copy without the source node. Each service stores its current or most recent failover. */
+/** The result of a service's last failover. The next failover deletes it. A failover in progress is a `FailoverSwitch`. */
 export interface Failover {
   readonly standbyId: string;
   readonly slot: number;
   readonly from: NodeId;
   readonly to: NodeId;
-  readonly state: "installing" | "completed" | "failed";
+  readonly state: "completed" | "failed";
   readonly startedAt: Instant;
-  readonly endedAt?: Instant;
+  readonly endedAt: Instant;
   readonly capturedAt: Instant;
   readonly error?: string;
   /** The volumes in which `to` keeps its old copy from an earlier failover. */

@@ -22,8 +22,8 @@ import {
   isTerminal,
   type Task,
 } from "../../model/task/task.ts";
-import { isMoveActive } from "../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
+import { isMoveActive } from "../../model/volume/switch.ts";
 import { parseConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../scheduler/filter.ts";
 import { countGenericResources, getName } from "../../scheduler/generic-resources.ts";
@@ -320,7 +320,7 @@ function checkNodeAllowed(state: State, task: Task): void {
 function awaitsMove(state: State, { serviceId, slot }: Task): boolean {
   const service = state.service(serviceId);
   if (service === undefined) return false;
-  return movesVolumesOnDrain(service.spec) || (isMoveActive(service.move) && service.move.slot === slot);
+  return movesVolumesOnDrain(service.spec) || isMoveActive(state.replica(serviceId, slot)?.switch);
 }
 
 /**

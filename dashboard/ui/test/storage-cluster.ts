@@ -13,6 +13,7 @@ import type { StoredImage } from "../../../model/image/image.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { moveProgressQuery } from "../../../model/parse/node-queries.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { findMove } from "../../../model/volume/switch.ts";
 import { type MemoryCluster, put } from "./memory-cluster.ts";
 
 const mebibyte = 2 ** 20;
@@ -100,11 +101,11 @@ export class StorageCluster {
   /** Submits the steps that the leader would submit after the data has been copied. */
   finishMove(name: string, from: string, to: string): void {
     const { simulation } = this;
-    simulation.run(moveCommand(this.service(name), ["stop"]));
+    simulation.run(moveCommand(this.simulation.state, this.service(name), ["stop"]));
     simulation.settle();
-    for (const volume of this.service(name).move?.volumes ?? [])
+    for (const volume of findMove(simulation.state, this.service(name).id)?.volumes ?? [])
       simulation.node(to).volumes.set(volume, simulation.node(from).volumes.get(volume) ?? 0);
-    simulation.run(moveCommand(this.service(name), ["commit"]));
+    simulation.run(moveCommand(this.simulation.state, this.service(name), ["commit"]));
     simulation.settle();
   }
 

@@ -123,6 +123,7 @@ export class FakeManager implements ManagerBackend {
       volumeReport: (id) => this.tables.volumeReport.get(id),
       replica: (id, slot) => this.tables.replica.get(replicaId(id, slot)),
       replicasOf: (id) => [...this.tables.replica.values()].filter(({ serviceId }) => serviceId === id),
+      switches: () => [...this.tables.replica.values()].flatMap((replica) => replica.switch ?? []),
       releasedReplicas: () => [...this.tables.replica.values()].filter(({ released }) => released.length > 0),
       volumeUsers: () => [],
       tasksMounting: () => [],

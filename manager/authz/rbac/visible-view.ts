@@ -139,6 +139,7 @@ export class VisibleView implements View {
   replicasOf: View["replicasOf"] = (id) => (this.service(id) === undefined ? [] : this.#all.replicasOf(id));
   releasedReplicas: View["releasedReplicas"] = () =>
     [...this.#all.releasedReplicas()].filter(({ serviceId }) => this.service(serviceId) !== undefined);
+  switches: View["switches"] = () => this.#all.switches().filter(({ serviceId }) => this.service(serviceId));
   servicesMounting: View["servicesMounting"] = (source) =>
     [...this.#all.servicesMounting(source)].flatMap((row) => toArray(this.#service(row)));
   volumeUsers: View["volumeUsers"] = (role, source, max) =>

@@ -6,6 +6,7 @@ import { listOperations } from "../../../model/operation/operation.ts";
 import { overlap } from "../../../model/operation/overlap.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isLive } from "../../../model/task/task.ts";
+import { findMove } from "../../../model/volume/switch.ts";
 import { Simulation } from "../../features/backups/control/test/simulation.ts";
 import { findRefreshObstacle } from "../../features/standby/io/refresh.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
@@ -29,7 +30,7 @@ function createCluster({ hasVolumes }) {
   cluster.listJobs = () => [];
   const id = cluster.service.id;
   const listTasks = () => cluster.state.tasksOfService(id);
-  const move = (step) => cluster.run({ kind: "advanceMove", id, moveId: cluster.service.move.id, step });
+  const move = (step) => cluster.run({ kind: "advanceMove", id, moveId: findMove(cluster.state, id).id, step });
   return Object.assign(cluster, {
     id,
     listTasks,
@@ -131,7 +132,7 @@ const requests = {
     cluster.run({ kind: "moveService", id: cluster.id, nodeId: asId("m1") });
     return () => {
       cluster.move({ kind: "stop" });
-      return cluster.service.move.state === "switching";
+      return findMove(cluster.state, cluster.service.id).phase === "switching";
     };
   },
   backup(cluster) {

@@ -3,6 +3,7 @@ import { asId } from "../../../base/id.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { isRunning } from "../../../model/task/task.ts";
 import { attractsTasks } from "../../../model/volume/copy-state.ts";
+import { findMove } from "../../../model/volume/switch.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { minuteMs, Simulation } from "./control/test/simulation.ts";
 import { describeNewerCopies, describeUnusedCopies, findRestoreNode } from "./restore-plan.ts";
@@ -154,7 +155,8 @@ test("names the slot in the advice for a lost replica of a service with several 
 test("mentions the old copy from a move in a recovery only if it is newer than the backup", () => {
   const simulation = withBackup().wait(minuteMs);
   const { id } = simulation.service;
-  const advance = (step) => simulation.run({ kind: "advanceMove", id, moveId: simulation.service.move.id, step });
+  const advance = (step) =>
+    simulation.run({ kind: "advanceMove", id, moveId: findMove(simulation.state, id).id, step });
   simulation.run({ kind: "moveService", id, nodeId: asId("w2") });
   advance({ kind: "stop" });
   simulation.settle().node("w2").volumes.set("data", 1).set("wal", 1);

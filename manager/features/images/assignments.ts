@@ -5,6 +5,7 @@ import type { BlobItem, ImageItem } from "../../../model/image/items.ts";
 import { findTaskImage, getSpecDigest } from "../../../model/image/lookup.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { listMoves } from "../../../model/volume/switch.ts";
 import type { FeatureAssignments, RowChange } from "../../assign/feature-assignments.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { listIncomingTasks } from "./incoming-tasks.ts";
@@ -20,7 +21,7 @@ function buildImageItems(
   node: Node,
   activeTasks: readonly Task[],
 ): readonly (ImageItem | BlobItem)[] {
-  const incomingTasks = listIncomingTasks(view, node.id, view.find("service", "trait", "moving"));
+  const incomingTasks = listIncomingTasks(view, node.id);
   const usedImages = [...activeTasks, ...incomingTasks].flatMap((task) => findTaskImage(view, task) ?? []);
   const images = new Set([...view.find("image", "node", node.id), ...usedImages]);
   return [
@@ -50,8 +51,7 @@ function findImageNodes(view: IndexedView, changed: readonly StoredImage[]): Rea
   for (const { spec, nodeId } of view.tasks()) {
     if (nodeId !== undefined && digests.has(getSpecDigest(spec))) nodes.add(nodeId);
   }
-  for (const { move } of view.find("service", "trait", "moving")) if (move?.to !== undefined) nodes.add(move.to);
-  for (const { to } of view.standbys()) if (to !== undefined) nodes.add(to);
+  for (const { to } of [...listMoves(view), ...view.standbys()]) if (to !== undefined) nodes.add(to);
   return nodes;
 }
 

@@ -6,21 +6,12 @@ import type { CommandResult } from "../../../model/cluster/command.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname, getNodeName } from "../../../model/node/description.ts";
 import { admit, describeConflict } from "../../../model/operation/overlap.ts";
-import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getOldCopy, getReservation, mayBeMounted } from "../../../model/volume/copy-state.ts";
 import { isHostPath } from "../../../model/volume/data-mount.ts";
-import {
-  type ActiveMove,
-  isMoveActive,
-  isMoveInProgress,
-  isMoveStarting,
-  type MoveCommand,
-  type MoveStep,
-  type StartingMove,
-  type VolumeMove,
-} from "../../../model/volume/move.ts";
+import type { MoveCommand, MoveStep, VolumeMove } from "../../../model/volume/move.ts";
 import { getOldCopyRetentionMs } from "../../../model/volume/move-labels.ts";
+import { findMove, isMoveActive, type MoveSwitch } from "../../../model/volume/switch.ts";
 import { parseServiceId, respondOk } from "../../api/command-route.ts";
 import { requireOwnService, requireService } from "../../authz/rbac/commands.ts";
 import { requireMovableVolumes } from "../../authz/rbac/own-data.ts";
@@ -29,8 +20,14 @@ import { done, requireRow } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
 import { listSlotReplicas } from "../../operations/replica.ts";
-import { holdSidecars, holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
-import { reserveVolumes, switchVolumes } from "../../operations/volume-switch.ts";
+import {
+  beginSwitch,
+  commitSwitch,
+  endSwitch,
+  stopForSwitch,
+  undoSwitch,
+  updateSwitch,
+} from "../../operations/volume-switch.ts";
 import type { Draft } from "../../store/draft.ts";
 import {
   findLostSource,
@@ -128,14 +125,7 @@ function moveService(draft: Draft, command: CommandOf<"moveService">, context: C
   if (problem !== undefined) throw reject(problem);
   if (command.isDryRun === true) return { warnings: listMoveEffects(draft, service, plan) };
   const { drainAttempt } = command;
-  const id = context.mint();
-  beginMove(draft, service, {
-    ...plan,
-    id,
-    state: "copying",
-    startedAt: context.now,
-    ...(drainAttempt && { drainAttempt }),
-  });
+  beginMove(draft, service, { ...plan, ...(drainAttempt && { drainAttempt }) }, context);
   return { id: service.id, warnings: [] };
 }
 
@@ -160,39 +150,30 @@ function listMoveEffects(draft: Draft, service: Service, plan: MovePlan): readon
   ];
 }
 
-function beginMove(draft: Draft, service: Service, move: ActiveMove): void {
-  reserveVolumes(draft, { ...move, isMove: true }, move.startedAt);
-  setMove(draft, service, move);
+type MoveRequest = MovePlan & Pick<VolumeMove, "drainAttempt" | "retriesLeft">;
+
+function beginMove(draft: Draft, { id: serviceId }: Service, request: MoveRequest, context: Context): void {
+  draft.put("service", omit(requireRow(draft, "service", serviceId), ["move"]));
+  const start = { id: context.mint(), startedAt: context.now };
+  beginSwitch(draft, { ...request, ...start, serviceId, source: "live", phase: "staging" });
 }
 
 /**
  * Moves the data back after the task did not start on the target. This is a move of its own, because the task may have
  * written to the volumes before it failed.
  */
-function returnMove(draft: Draft, service: Service, move: StartingMove, error: string, context: Context): void {
-  const { id, from, to, pendingStart } = move;
-  const back: ActiveMove = {
-    ...omit(move, ["pendingStart", "stoppedAt", "endedAt", "keptVolumes"]),
-    id: context.mint(),
-    from: to,
-    to: from,
-    state: "copying",
-    startedAt: context.now,
-    returnOf: { ...pendingStart, id, error },
-    retriesLeft: returnDelaysMs.length,
-  };
-  for (const name of move.volumes) {
-    const copy = draft.volume(volumeId(from, name));
-    if (copy !== undefined && !mayBeMounted(copy))
-      applyCopyEvent(draft, copy, { kind: "fail-start", serviceId: service.id });
-  }
-  beginReturn(draft, service, back);
+function returnMove(draft: Draft, service: Service, move: MoveSwitch, error: string, context: Context): void {
+  const { id, from, to, installed: fingerprints = [] } = move;
+  undoSwitch(draft, move);
+  const back = { from: to, to: from, returnOf: { fingerprints, id, error }, retriesLeft: returnDelaysMs.length };
+  beginReturn(draft, service, { ...omit(toResult(move), ["stoppedAt"]), ...back }, context);
 }
 
-function beginReturn(draft: Draft, service: Service, move: ActiveMove): void {
-  const problem = findSourceProblem(draft, service, move) ?? findTargetProblem(draft, service, move);
-  if (problem === undefined) beginMove(draft, service, move);
-  else failMove(draft, service, move, { error: problem, now: move.startedAt });
+function beginReturn(draft: Draft, service: Service, request: MoveRequest, context: Context): void {
+  const error = findSourceProblem(draft, service, request) ?? findTargetProblem(draft, service, request);
+  const { now } = context;
+  if (error === undefined) beginMove(draft, service, request, context);
+  else noteFailure(draft, service, { ...request, id: context.mint(), startedAt: now }, { error, now });
 }
 
 function retryReturn(draft: Draft, service: Service | undefined, moveId: string, context: Context): CommandResult {
@@ -200,13 +181,8 @@ function retryReturn(draft: Draft, service: Service | undefined, moveId: string,
   if (service === undefined || move?.id !== moveId) return done;
   const conflict = admit(draft, service, { kind: "move", slot: move.slot });
   if (conflict?.decision === "reject") throw precondition(describeConflict(conflict.operation));
-  beginReturn(draft, service, {
-    ...omit(move, ["stoppedAt", "endedAt", "error"]),
-    id: context.mint(),
-    state: "copying",
-    startedAt: context.now,
-    retriesLeft: move.retriesLeft - 1,
-  });
+  const request = omit(move, ["state", "stoppedAt", "endedAt", "error"]);
+  beginReturn(draft, service, { ...request, retriesLeft: move.retriesLeft - 1 }, context);
   return done;
 }
 
@@ -214,9 +190,8 @@ function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, context: Cont
   const service = requireRow(draft, "service", id);
   const error = "the move was canceled";
   const failedReturn = findRetryableReturn(service, context.now);
-  if (isMoveStarting(service.move)) returnMove(draft, service, service.move, error, context);
-  else if (isMoveActive(service.move))
-    failMove(draft, service, omit(service.move, ["retriesLeft"]), { error, now: context.now });
+  const move = findMove(draft, id);
+  if (move !== undefined) failMove(draft, service, omit(move, ["retriesLeft"]), error, context);
   else if (failedReturn !== undefined)
     setMove(draft, service, { ...omit(failedReturn, ["retriesLeft"]), error: "moving the data back was canceled" });
   else throw precondition(`service ${service.spec.Name} has no move in progress`);
@@ -231,83 +206,78 @@ function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, context: Cont
 function advanceMove(draft: Draft, { id, moveId, step }: CommandOf<"advanceMove">, context: Context): CommandResult {
   const { now } = context;
   const service = draft.service(id);
-  const move = service?.move;
+  const move = findMove(draft, id);
   if (step.kind === "retry") return retryReturn(draft, service, moveId, context);
-  if (service !== undefined && isMoveStarting(move) && move.id === moveId) {
-    if (step.kind === "confirm") setMove(draft, service, omit(move, ["pendingStart"]));
-    else if (step.kind === "fail") returnMove(draft, service, move, step.error, context);
-    else throw precondition("the move has already been committed");
-    return done;
-  }
-  if (service === undefined || !isMoveActive(move) || move.id !== moveId || step.kind === "confirm") {
+  if (service === undefined || move?.id !== moveId || (step.kind === "confirm" && isMoveActive(move))) {
     if (step.kind === "fail") return done;
     throw precondition("the move is no longer in progress");
   }
-  if (step.kind === "fail") {
-    failMove(draft, service, move, { error: step.error, now });
-    return done;
-  }
-  const problem = findMoveProblem(draft, service, move);
-  if (problem !== undefined) throw precondition(problem);
-  if (step.kind === "commit") commitMove(draft, service, move, { ...step, now });
-  else if (mayStopSlot(draft, service, move.slot)) {
-    holdSlot(draft, id, { owner: moveId, slot: move.slot, reason: "a move" });
-    holdSidecars(draft, service, { nodeId: move.from, names: move.volumes }, moveId);
-    setMove(draft, service, { ...move, state: "switching", stoppedAt: now });
+  if (step.kind === "fail") failMove(draft, service, move, step.error, context);
+  else if (step.kind === "confirm") endSwitch(draft, moveId);
+  else {
+    const problem = isMoveActive(move) ? findMoveProblem(draft, service, move) : "the move has already been committed";
+    if (problem !== undefined) throw precondition(problem);
+    if (step.kind === "commit") commitMove(draft, service, move, { ...step, now });
+    else if (mayStopSlot(draft, service, move)) stopForSwitch(draft, { ...move, stoppedAt: now }, { reason: "a move" });
   }
   return done;
 }
 
-/**
- * Switches the slot to the copied data on the destination node, and allows the slot's task to start again. The planner
- * starts the new task in the same Raft entry.
- */
 function commitMove(
   draft: Draft,
   service: Service,
-  move: ActiveMove,
+  move: MoveSwitch,
   { fingerprints, pendingStart, keptVolumes = [], now }: MoveStep & { readonly kind: "commit"; readonly now: Instant },
 ): void {
-  const { slot, volumes: names, from, to } = move;
-  if (findSlotHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, move))
+  const { slot, volumes: names, from, to, returnOf } = move;
+  if (move.phase !== "switching" || !hasSlotStopped(draft, service, move))
     throw precondition("the task has not stopped");
-  switchVolumes(draft, { serviceId: service.id, slot, names, from, to, now });
+  commitSwitch(draft, move, now);
   const at = now + getOldCopyRetentionMs(service.spec);
   for (const [index, name] of names.entries()) {
     const copy = requireRow(draft, "volume", volumeId(from, name));
     applyCopyEvent(draft, copy, { kind: "set-expiry", at, fingerprint: fingerprints[index] ?? "" });
   }
-  const { returnOf } = move;
+  const result = { ...toResult(move), endedAt: now, ...(keptVolumes.length > 0 && { keptVolumes }) };
   if (returnOf === undefined) {
-    const outcome = { ...(pendingStart && { pendingStart }), ...(keptVolumes.length > 0 && { keptVolumes }) };
-    setMove(draft, service, { ...move, state: "completed", endedAt: now, ...outcome });
+    setMove(draft, service, { ...result, state: "completed" });
+    if (pendingStart) updateSwitch(draft, { ...move, phase: "starting", installed: pendingStart.fingerprints });
   } else {
-    const original = { ...omit(move, ["returnOf", "retriesLeft"]), id: returnOf.id, from: to, to: from };
-    const note = `the task's writes were moved back, and the data from before the move is kept in volume ${keptVolumes.join(", ")}`;
-    const kept = keptVolumes.length > 0 && { keptVolumes, error: `${returnOf.error}; ${note}` };
-    setMove(draft, service, { ...original, state: "failed", endedAt: now, error: returnOf.error, ...kept });
+    const original = { ...omit(result, ["returnOf", "retriesLeft"]), id: returnOf.id, from: to, to: from };
+    const note = `; the task's writes were moved back, and the data from before the move is kept in volume ${keptVolumes.join(", ")}`;
+    setMove(draft, service, {
+      ...original,
+      state: "failed",
+      error: returnOf.error + (keptVolumes.length > 0 ? note : ""),
+    });
     // Start a task even if the failures on the other node have used up the restart policy's attempts.
     const newest = listSlotReplicas(draft, service, slot).at(-1);
     if (newest !== undefined) draft.put("task", { ...newest, wasHeld: true });
   }
-  releaseSlots(draft, move.id);
 }
 
-/**
- * Marks the move as failed. The volume names stay reserved until the destination node has deleted the data that it
- * received (see `releaseVolume`).
- */
-function failMove(
+function failMove(draft: Draft, service: Service, move: MoveSwitch, error: string, context: Context): void {
+  if (move.phase === "starting") returnMove(draft, service, move, error, context);
+  else {
+    undoSwitch(draft, move);
+    noteFailure(draft, service, toResult(move), { error, now: context.now });
+  }
+}
+
+function noteFailure(
   draft: Draft,
   service: Service,
-  move: ActiveMove,
+  move: Omit<VolumeMove, "state">,
   { error, now }: { readonly error: string; readonly now: Instant },
 ): void {
   const retry = (move.retriesLeft ?? 0) > 0 ? "; Skein tries again if the task still does not run" : "";
   const cause =
     move.returnOf === undefined ? error : `${move.returnOf.error}; moving the data back failed: ${error}${retry}`;
   setMove(draft, service, { ...move, state: "failed", endedAt: now, error: cause });
-  releaseSlots(draft, move.id);
+}
+
+function toResult(move: MoveSwitch): Omit<VolumeMove, "state"> {
+  return omit(move, ["source", "phase", "serviceId", "installed"]);
 }
 
 function noteBlockedMove(
@@ -317,7 +287,7 @@ function noteBlockedMove(
 ): CommandResult {
   const service = requireRow(draft, "service", id);
   const from = locateSlotData(draft, service, slot);
-  if (from === undefined || isMoveInProgress(service.move)) return done;
+  if (from === undefined || findMove(draft, id) !== undefined) return done;
   const times = { startedAt: context.now, endedAt: context.now };
   const volumes = getSlotVolumes(draft, service, slot, from);
   setMove(draft, service, { id: context.mint(), slot, volumes, from, state: "failed", ...times, error });

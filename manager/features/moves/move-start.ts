@@ -5,7 +5,8 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isAvailable } from "../../../model/task/task.ts";
-import type { StartingMove, VolumeMove } from "../../../model/volume/move.ts";
+import type { VolumeMove } from "../../../model/volume/move.ts";
+import type { MoveSwitch } from "../../../model/volume/switch.ts";
 import { listSlotReplicas } from "../../operations/replica.ts";
 
 /* Decides whether a task has started on the target of a move. */
@@ -16,11 +17,7 @@ type StartState =
   /** `unplaced`: the scheduler rejects the target although the target is ready. */
   | { readonly kind: "failed" | "unplaced" | "starting"; readonly reason: string };
 
-export function getStartState(
-  view: View,
-  service: Service,
-  { slot, to }: Pick<StartingMove, "slot" | "to">,
-): StartState {
+export function getStartState(view: View, service: Service, { slot, to }: Pick<MoveSwitch, "slot" | "to">): StartState {
   if (service.removedAt !== undefined || getServiceSettings(service.spec).isStopped) return { kind: "unneeded" };
   const tasks = listSlotReplicas(view, service, slot);
   const newTasks = tasks.filter(({ id }) => view.replica(service.id, slot)?.earlierTaskIds.includes(id) !== true);

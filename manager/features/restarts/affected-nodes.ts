@@ -30,6 +30,8 @@ function changesCopies({ table, row, before }: RowChange): boolean {
   switch (table) {
     case "service":
       return getCopiedVolumesKey(row) !== getCopiedVolumesKey(before);
+    case "replica":
+      return row?.switch?.id !== before?.switch?.id;
     case "volume":
       return getCopyKey(row) !== getCopyKey(before);
     case "standby":

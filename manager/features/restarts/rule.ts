@@ -20,7 +20,7 @@ import {
 } from "../../../model/task/task.ts";
 import { isDeletedCopy, servesTasks } from "../../../model/volume/copy-state.ts";
 import { isHostPath, listTaskSources, normalizePath } from "../../../model/volume/data-mount.ts";
-import { isMoveInProgress } from "../../../model/volume/move.ts";
+import { findMove } from "../../../model/volume/switch.ts";
 import { getConstraints } from "../../../scheduler/constraint.ts";
 import { getFeatureTraits } from "../../store/feature-tables.ts";
 import { slotKey } from "../../store/index.ts";
@@ -81,7 +81,10 @@ function findBlocker(view: IndexedView, service: Service, task: Task, nodeId: No
     // Services that share a volume follow it when one of them is moved or recovered.
     const sharers = source.includes(".Service.") ? [] : view.find("service", "volume", source);
     const [blocker] = [service, ...sharers]
-      .flatMap((user) => findCopyBlocker(user) ?? (hasGoodBackup(view.backupSchedule(user.id)) ? "backup" : []))
+      .flatMap((user) => {
+        if (findMove(view, user.id) !== undefined) return "operation";
+        return findCopyBlocker(user) ?? (hasGoodBackup(view.backupSchedule(user.id)) ? "backup" : []);
+      })
       .sort();
     if (blocker !== undefined) return blocker;
     if ([...view.standbys()].some(({ from, volumes }) => from === nodeId && volumes.includes(name))) return "standby";
@@ -94,9 +97,9 @@ function findBlocker(view: IndexedView, service: Service, task: Task, nodeId: No
   return writesElsewhere && !hasDisposableData(service) && canBeReplaced(service, task) ? "externalData" : undefined;
 }
 
-/** Returns the reason why the service's volumes can have a copy outside their node. */
+/** Returns the reason, other than a move, why the service's volumes can have a copy outside their node. */
 export function findCopyBlocker(service: Service): RestartBlocker | undefined {
-  if (isMoveInProgress(service.move) || service.holds !== undefined) return "operation";
+  if (service.holds !== undefined) return "operation";
   const traits = getFeatureTraits(service);
   if (traits.includes("standby")) return "standby";
   return traits.includes("backedUp") ? "backup" : undefined;

@@ -1,4 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { NodeId, ServiceId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
@@ -12,20 +13,27 @@ import { getReservation, getStandbyState, isChosenCopy } from "../../../model/vo
 import { getDecisionTime } from "../../../model/volume/mark.ts";
 import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";
 import type { Failover, Standby } from "../../../model/volume/standby.ts";
+import { type FailoverSwitch, findSwitch, isFailoverInPlace, listFailovers } from "../../../model/volume/switch.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
-import { abandonReleaseTasks, recoverReplica } from "../../operations/recovery.ts";
+import { abandonReleaseTasks } from "../../operations/recovery.ts";
 import { findTasksUsingVolumes, hasReplicaStopped, isNodeLost } from "../../operations/replica.ts";
 import { listReplicasOnCopy } from "../../operations/shared-copies.ts";
-import { holdSidecars, holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
-import { reserveVolumes, switchVolumes } from "../../operations/volume-switch.ts";
+import {
+  beginSwitch,
+  commitSwitch,
+  endSwitch,
+  stopForSwitch,
+  switchVolumes,
+  undoSwitch,
+} from "../../operations/volume-switch.ts";
 import { findPlacementProblem } from "../../plan/explain.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findTargetProblem } from "../../volume/move-checks.ts";
 import { findSharingProblem } from "../../volume/sharing-services.ts";
 import { isSidecar, listSidecarTasks } from "../../volume/sidecars.ts";
 import { getSlotVolumes, locateSlotData } from "../../volume/slot-data.ts";
-import { applyStandbyEvent, outdateStandbys } from "../../volume/standby-transitions.ts";
+import { applyStandbyEvent } from "../../volume/standby-transitions.ts";
 import { applyCopyEvent } from "../../volume/transitions.ts";
 import {
   createFailoverError,
@@ -75,20 +83,20 @@ export function startFailover(draft: Draft, command: StartFailover, { now }: Con
   if (problem !== undefined) throw createFailoverError(service, problem);
   const { slot, from } = source;
   const { id, to, capturedAt } = standby;
+  const subject = { ...source, id, serviceId: service.id, to, startedAt: now, ...(replacesData && { replacesData }) };
+  const failover = { ...subject, source: "standby", phase: "switching", capturedAt } as const;
+  draft.put("service", omit(service, ["failover"]));
   abandonReleaseTasks(draft, { service: getServingService(service), slot }, now);
-  holdSlot(draft, service.id, { owner: id, slot, reason: "a failover" });
-  if (!isNodeLost(draft, from)) holdSidecars(draft, service, { nodeId: from, names: source.volumes }, id);
-  if (from !== to) reserveVolumes(draft, { ...source, id, to }, now);
-  else if (locateSlotData(draft, service, slot) === to) {
+  beginSwitch(draft, failover);
+  stopForSwitch(draft, failover, { reason: "a failover" });
+  if (from === to && locateSlotData(draft, service, slot) === to) {
     // A chosen copy keeps the replica on its node after a failure, even if the node has last reported the copy as absent.
-    const names = source.volumes.filter((name) => draft.volume(volumeId(to, name))?.content === "data");
-    switchVolumes(draft, { serviceId: service.id, slot, names, from, to, now });
+    const volumes = source.volumes.filter((name) => draft.volume(volumeId(to, name))?.content === "data");
+    switchVolumes(draft, { ...failover, volumes }, now);
   }
   const stack = service.spec.Labels[stackLabel];
   const owner = { serviceId: service.id, slot, ...(stack !== undefined && { stack }) };
-  applyStandbyEvent(draft, { ...standby, ...owner }, { kind: "install", isInPlace: from === to }, now);
-  const failover = { standbyId: id, slot, from, to, startedAt: now, capturedAt, ...(replacesData && { replacesData }) };
-  setFailover(draft, service.id, { ...failover, state: "installing" });
+  applyStandbyEvent(draft, { ...standby, ...owner }, { kind: "install" }, now);
   return { warnings: [] };
 }
 
@@ -96,7 +104,8 @@ export function findStartProblem(view: View, service: Service, plan: FailoverPla
   const { source, standby, replacesData } = plan;
   const blocker = findBlocker(view, service, { kind: "recover", slot: source.slot });
   if (blocker !== undefined) return describeConflict(blocker);
-  if (service.failover?.state === "installing") return "another failover of the service is in progress: wait for it";
+  if (listFailovers(view).some(({ serviceId }) => serviceId === service.id))
+    return "another failover of the service is in progress: wait for it";
   if (!replacesData && !isSourceLost(view, source))
     return `node ${getNodeName(view, source.from)} is available again: retry`;
   const isInPlace = source.from === standby.to;
@@ -131,7 +140,7 @@ function findReplacementProblem(view: View, service: Service, source: Source, to
 }
 
 /** Whether a task can still use the data that a selected copy replaces. */
-export function isStopping(view: View, standby: Standby, { slot, from, replacesData }: Failover): boolean {
+export function isStopping(view: View, standby: Standby, { slot, from, replacesData }: FailoverSwitch): boolean {
   const service = view.service(standby.serviceId);
   if (replacesData !== true || service === undefined || isNodeLost(view, from)) return false;
   if (listSidecarTasks(view, service, from, standby.volumes).length > 0) return true;
@@ -141,16 +150,15 @@ export function isStopping(view: View, standby: Standby, { slot, from, replacesD
 const stopTimeoutMs = 10 * 60_000;
 
 /** Returns the failover that is installing this copy. */
-export function findRunningFailover(view: View, { id, serviceId }: Standby): Failover | undefined {
-  const failover = view.service(serviceId)?.failover;
-  return failover?.state === "installing" && failover.standbyId === id ? failover : undefined;
+export function findRunningFailover(view: View, { id }: Standby): FailoverSwitch | undefined {
+  return listFailovers(view).find((failover) => failover.id === id);
 }
 
 /** Returns the reason why a running failover must not be committed. */
 export function findFailoverProblem(
   view: View,
   standby: Standby,
-  failover: Failover,
+  failover: FailoverSwitch,
   now: Instant,
 ): string | undefined {
   const { slot, from, to, replacesData } = failover;
@@ -175,18 +183,17 @@ export function endFailover(draft: Draft, { standbyId, outcome }: EndFailover, {
   const standby = draft.standby(standbyId);
   const failover = standby && findRunningFailover(draft, standby);
   if (standby === undefined || failover === undefined) return done;
-  const { serviceId, volumes: names } = standby;
-  const { slot, from, to } = failover;
   const error = "error" in outcome ? outcome.error : findFailoverProblem(draft, standby, failover, now);
-  if (error !== undefined) setFailover(draft, serviceId, { ...failover, state: "failed", endedAt: now, error });
+  if (error !== undefined) undoSwitch(draft, failover);
   else {
-    const service = getServingService(requireRow(draft, "service", serviceId));
-    recoverReplica(draft, { service, slot }, { names, to, abandoned: [from], now });
-    if (failover.replacesData) outdateStandbys(draft, serviceId, slot, now);
+    commitSwitch(draft, failover, now);
     applyStandbyEvent(draft, standby, { kind: "commit" }, now);
-    setFailover(draft, serviceId, { ...failover, ...outcome, state: "completed", endedAt: now });
   }
-  if (error === undefined || from !== to) releaseSlots(draft, standbyId);
+  const subject = { ...omit(failover, ["id", "source", "phase", "serviceId", "volumes"]), standbyId, endedAt: now };
+  const result: Failover =
+    error === undefined ? { ...subject, ...outcome, state: "completed" } : { ...subject, state: "failed", error };
+  const service = draft.service(failover.serviceId);
+  if (service !== undefined) draft.put("service", { ...service, failover: result });
   return done;
 }
 
@@ -195,20 +202,17 @@ export function endFailover(draft: Draft, { standbyId, outcome }: EndFailover, {
  * node could not take the files back, they stay in the service's volumes as an old copy.
  */
 export function noteRevert(draft: Draft, standby: Standby, hasCopy: boolean, { now }: Context): void {
-  if (standby.isInPlace === true) releaseSlots(draft, standby.id);
+  const isInPlace = isFailoverInPlace(findSwitch(draft, standby.id));
+  endSwitch(draft, standby.id);
   applyStandbyEvent(draft, standby, { kind: "reverted", hasCopy }, now);
-  const { id, to, volumes, isInPlace } = standby;
+  const { id, to, volumes } = standby;
   if (to === undefined) return;
   for (const copy of volumes.flatMap((name) => draft.volume(volumeId(to, name)) ?? [])) {
-    if (isInPlace === true && isChosenCopy(copy)) {
+    if (isInPlace && isChosenCopy(copy)) {
       if (hasCopy) applyCopyEvent(draft, copy, { kind: "revert", decidedAt: getDecisionTime([copy], now) });
       else if (draft.volume(volumeId(to, getKeptVolumeName(copy.name, id)))?.content === "data")
         applyCopyEvent(draft, copy, { kind: "fail-revert" });
     } else if (!hasCopy && getReservation(copy)?.by === id && copy.content !== "empty")
       applyCopyEvent(draft, copy, { kind: "keep-installed" });
   }
-}
-
-function setFailover(draft: Draft, id: ServiceId, failover: Failover): void {
-  draft.put("service", { ...requireRow(draft, "service", id), failover });
 }

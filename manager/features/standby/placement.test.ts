@@ -4,6 +4,7 @@ import { asId } from "../../../base/id.ts";
 import { describeFailover } from "../../../client/standby.ts";
 import { validateLabelGroups } from "../../../model/labels/registry.ts";
 import { attractsTasks } from "../../../model/volume/copy-state.ts";
+import { findMove } from "../../../model/volume/switch.ts";
 import { findProblems, findServiceProblems } from "../../api/overview/problem.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
 import { jumpClock } from "../../io/leader/test/jump-clock.ts";
@@ -179,7 +180,7 @@ test("keeps the standby's node, and selects it for a drain, after a move to it h
   cluster.refresh();
   const { id, slot, from } = cluster.active();
   cluster.run({ kind: "moveService", id: cluster.service.id, nodeId: asId("m1") });
-  const moveId = assertPresent(cluster.service.move, "the move").id;
+  const moveId = assertPresent(findMove(cluster.state, cluster.service.id), "the move").id;
   cluster.run({ kind: "advanceMove", id: cluster.service.id, moveId, step: { kind: "fail", error: "rsync failed" } });
   cluster.plan();
   expect(cluster.active().id).toBe(id);

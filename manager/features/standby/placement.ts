@@ -12,7 +12,6 @@ import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { attractsTasks, getOldCopy, getReservation, getStandbyState } from "../../../model/volume/copy-state.ts";
-import { isMoveInProgress } from "../../../model/volume/move.ts";
 import {
   findService,
   isComplete,
@@ -21,6 +20,7 @@ import {
   type Standby,
   unknownOrigin,
 } from "../../../model/volume/standby.ts";
+import { findMove } from "../../../model/volume/switch.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { isNodeLost } from "../../operations/replica.ts";
 import { createPlacementCheck } from "../../plan/explain.ts";
@@ -69,7 +69,7 @@ function placeStandby(view: View, service: Service, slot: number, now: Instant):
   const active = findActiveStandby(view, service, slot);
   const source = findRefreshSource(view, service, slot);
   if (source === undefined || (active && getStandbyState(active) === "installing")) return [];
-  if (isMoveInProgress(service.move) && service.move.slot === slot) return [];
+  if (findMove(view, service.id)?.slot === slot) return [];
   const stack = service.spec.Labels[stackLabel];
   const owner = { serviceId: service.id, slot, ...(stack !== undefined && { stack }) };
   const isCurrent = (standby: Standby): boolean => standby.from === source.from && hasSameVolumes(standby, source);
@@ -182,7 +182,7 @@ function isCopyNeeded(
   const service = findService(view, standby);
   const source = service && findSource(view, service, standby.slot);
   if (service !== undefined && source !== undefined) {
-    if (hasSameVolumes(standby, source) && (isSourceLost(view, source) || isMoveInProgress(service.move))) return true;
+    if (hasSameVolumes(standby, source) && (isSourceLost(view, source) || findMove(view, service.id))) return true;
     // This also applies after a change of the volumes, because only the successor's first refresh can detect a wipe.
     const successor = findActiveStandby(view, service, standby.slot);
     const hasSuccessor = successor !== undefined && isComplete(successor) && getStandbyState(successor) !== "missing";

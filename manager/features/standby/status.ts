@@ -12,6 +12,7 @@ import {
   listCompleteStandbys,
   type Standby,
 } from "../../../model/volume/standby.ts";
+import { isMoveActive } from "../../../model/volume/switch.ts";
 import { followsVolumes } from "../../volume/copies.ts";
 import { formatSlotFlag } from "../../volume/hints.ts";
 import { explainRestoredReplica } from "../../volume/recovery.ts";
@@ -68,7 +69,7 @@ export function listReplicaStates(view: View, service: Service): readonly Replic
       if (listSelectableCopies(view, service, source).length === 0) return [];
     const isReserved =
       (copy !== undefined && getStandbyState(copy) === "installing") ||
-      (service.move?.slot === slot && service.move.endedAt === undefined);
+      isMoveActive(view.replica(service.id, slot)?.switch);
     const obstacle = copy && !isReserved ? findStandbyNodeProblem(view, service, source, copy.to) : undefined;
     const defect = missing ?? copy?.taskError;
     // The loss of the source interrupts a refresh, which does not affect the previous copy.

@@ -44,6 +44,7 @@ import { explainService } from "../../plan/explain.ts";
 import { simulateOutage } from "../../plan/outage.ts";
 import { isUpToDate } from "../../plan/reconcile/outdated.ts";
 import { previewMoves } from "../../plan/reconcile/rebalance.ts";
+import { isMigrated } from "../../store/migration/state.ts";
 import { captureSnapshot } from "../../store/snapshot.ts";
 import { getNextCaRotationStep } from "../certificates/ca-rotation.ts";
 import { ControllerRuntime } from "../controller/runtime.ts";
@@ -393,16 +394,16 @@ export class Leader implements ManagerBackend {
     }
     for (const { change, before } of nodes) if (before === undefined) this.loop.expect(asId(change.id));
     const isRotatingCa = this.#options.store.state.cluster()?.nextRoot !== undefined;
-    if (affectsManagers || (isRotatingCa && changes.length > 0)) this.#scheduleReconcile();
+    if (affectsManagers || !this.#isServing || (isRotatingCa && changes.length > 0)) this.#scheduleReconcile();
   }
 
   /**
    * Starts the assignments and the controllers. After `--force-new-cluster`, they wait for the `takeOver` command, which
-   * discards the operations that must not run again.
+   * discards the operations that must not run again. After an upgrade, they wait for the migration of the state.
    */
   #startServing(): void {
-    if (this.#isServing || !this.loop.isCaughtUp) return;
     const { self, store, raft } = this.#options;
+    if (this.#isServing || !this.loop.isCaughtUp || !isMigrated(store.state)) return;
     const { id: raftId, members } = raft.status();
     const action = getNextMembershipAction({ self, raftId, nodes: store.state.nodes(), members, forgotten: new Set() });
     if (action?.kind === "takeOver") return;

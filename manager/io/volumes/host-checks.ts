@@ -6,7 +6,7 @@ import { getNodeName } from "../../../model/node/description.ts";
 import type { NodeQuery } from "../../../model/node/query.ts";
 import { missingPathsQuery, usedPortsQuery } from "../../../model/parse/node-queries.ts";
 import type { Service } from "../../../model/service/service.ts";
-import type { ActiveMove } from "../../../model/volume/move.ts";
+import type { MoveSwitch } from "../../../model/volume/switch.ts";
 import type { ManagerBackend } from "../../api/backend.ts";
 import { listHostPorts, listRequiredPaths } from "../../operations/task-needs.ts";
 
@@ -16,7 +16,7 @@ type Strings = readonly string[];
 export async function findHostObstacle(
   view: View,
   service: Service,
-  place: Pick<ActiveMove, "slot" | "to">,
+  place: Pick<MoveSwitch, "slot" | "to">,
   queryNode: (query: NodeQuery<Strings, Strings>, request: Strings) => Promise<Strings | undefined>,
 ): Promise<string | undefined> {
   const hostname = getNodeName(view, place.to);
@@ -35,7 +35,7 @@ export async function findHostObstacle(
 export function queryHostObstacle(
   manager: ManagerBackend,
   service: Service,
-  place: Pick<ActiveMove, "slot" | "to">,
+  place: Pick<MoveSwitch, "slot" | "to">,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   return findHostObstacle(manager.view(), service, place, async (query, request) => {

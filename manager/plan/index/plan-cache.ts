@@ -1,12 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
 import type { Node } from "../../../model/node/node.ts";
-import type { Service } from "../../../model/service/service.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
 import { mayBeMounted } from "../../../model/volume/copy-state.ts";
 import { hasDataMounts } from "../../../model/volume/data-mount.ts";
-import { isMoveActive } from "../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
+import { isMoveActive } from "../../../model/volume/switch.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { PlanErrors } from "../fault/plan-errors.ts";
@@ -107,15 +106,6 @@ function mayHaveReleasedVolumes(task: Task): boolean {
   return task.desiredState === "remove" || (hasDataMounts(task) && !isLive(task));
 }
 
-/** Whether the change may allow a pending task to start on its drained node. See `staysDuringDrain`. */
-function affectsDrainedNodes(before: Service, after: Service): boolean {
-  const getMovingSlot = ({ move }: Service) => (isMoveActive(move) ? move.slot : undefined);
-  return (
-    movesVolumesOnDrain(before.spec) !== movesVolumesOnDrain(after.spec) ||
-    getMovingSlot(before) !== getMovingSlot(after)
-  );
-}
-
 /** One node's report can make another node eligible for pending tasks. See `findFallbackManager`. */
 function preventsFallback(node: Node | undefined): boolean {
   return node?.status?.state !== "down" && node?.description?.meshReach !== "none";
@@ -134,8 +124,17 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "service":
       clusterIndex.changeService(write.before, write.after);
-      if (write.before && write.after && affectsDrainedNodes(write.before, write.after)) clusterIndex.queue.wake("all");
+      // This and a move decide whether a pending task may start on its drained node. See `staysDuringDrain`.
+      if (
+        write.before &&
+        write.after &&
+        movesVolumesOnDrain(write.before.spec) !== movesVolumesOnDrain(write.after.spec)
+      )
+        clusterIndex.queue.wake("all");
       clusterIndex.queue.wakeVolumeUsers();
+      return;
+    case "replica":
+      if (isMoveActive(write.before?.switch) !== isMoveActive(write.after?.switch)) clusterIndex.queue.wake("all");
       return;
     case "volume":
       clusterIndex.queue.wakeVolumeUsers();

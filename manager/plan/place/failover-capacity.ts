@@ -5,6 +5,7 @@ import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive } from "../../../model/task/task.ts";
 import { findService, listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
+import { findSwitch } from "../../../model/volume/switch.ts";
 import { getDemand } from "../../../scheduler/load.ts";
 import type { CapacityHold } from "../index/held-capacity.ts";
 
@@ -34,10 +35,10 @@ function findFailoverNode(view: View, service: Service, standby: Standby): NodeI
   const { failover } = service;
   const listLiveTasks = () =>
     [...view.tasksOfService(service.id)].filter((task) => task.slot === standby.slot && isLive(task));
-  if (failover?.standbyId === standby.id && failover.state !== "failed") {
-    if (failover.state === "installing") return failover.to;
+  const running = findSwitch(view, standby.id);
+  if (running?.phase === "switching") return running.to;
+  if (failover?.standbyId === standby.id && failover.state === "completed")
     return listLiveTasks().some((task) => !isAssigned(task) && task.nodeId === failover.to) ? failover.to : undefined;
-  }
   const mayBeUp = (id: NodeId): boolean => (view.node(id)?.status.state ?? "down") !== "down";
   if (standby.retiredAt !== undefined || mayBeUp(standby.from) || listLiveTasks().length === 0) return undefined;
   // If the task did not fit even before the failure, a hold would take capacity from the tasks that run on the node.

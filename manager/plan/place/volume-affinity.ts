@@ -90,7 +90,7 @@ export class SlotVolumeLocator {
    */
   #preferAnonymousVolumes(slot: number, specVersion: number): readonly NodeId[] {
     const replica = this.#view.replica(this.#service.id, slot);
-    if (replica?.mounts.some(({ kind }) => kind === "anonymous") !== true) return [];
+    if (replica?.nodeId === undefined || !replica.mounts.some(({ kind }) => kind === "anonymous")) return [];
     const isLeaving = (task: Task): boolean =>
       task.specVersion === specVersion &&
       isLive(task) &&

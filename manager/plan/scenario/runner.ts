@@ -102,7 +102,7 @@ export class ScenarioRunner {
     use: (name = "", node = "", empty = "") =>
       this.#command({ kind: "useVolume", name, nodeId: asId(node), allowEmpty: empty === "empty" }),
     forget: (name = "", node = "") => this.#command({ kind: "forgetVolume", name, nodeId: asId(node) }),
-    move: (name = "", ...args) => this.#command(moveCommand(this.#service(name), args)),
+    move: (name = "", ...args) => this.#command(moveCommand(this.world.state, this.#service(name), args)),
     volumes: () => this.print.volumes(),
     history: (limit = "5") => this.#history(Number(limit)),
     work: (...nodes) => this.#work(nodes),

@@ -2,8 +2,10 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { findMove } from "../../../model/volume/switch.ts";
 import type { TestLeader } from "./leader.ts";
 
 /** Simulates the status report of a node whose version supports reporting volumes. */
@@ -38,13 +40,13 @@ export function volumeReport(world: TestLeader, name: string, args: readonly str
 }
 
 /** Starts a move (`NODE [SLOT]`), or submits a step that the leader would submit (`stop`, `commit` or `fail`). */
-export function moveCommand({ id, move }: Service, [argument = "", slot]: readonly string[]): Command {
+export function moveCommand(view: View, { id }: Service, [argument = "", slot]: readonly string[]): Command {
   const steps = {
     stop: { kind: "stop" },
     commit: { kind: "commit", fingerprints: [] },
     fail: { kind: "fail", error: "failed" },
   } as const;
   const [, step] = Object.entries(steps).find(([name]) => name === argument) ?? [];
-  if (step !== undefined) return { kind: "advanceMove", id, moveId: move?.id ?? "", step };
+  if (step !== undefined) return { kind: "advanceMove", id, moveId: findMove(view, id)?.id ?? "", step };
   return { kind: "moveService", id, nodeId: asId(argument), ...(slot !== undefined && { slot: Number(slot) }) };
 }

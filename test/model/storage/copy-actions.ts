@@ -2,6 +2,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { findMove } from "../../../model/volume/switch.ts";
 import type { DataInvariant } from "./data-invariant.ts";
 import type { SimulatedNode } from "./simulated-node.ts";
 import type { SimulatedStandbys } from "./simulated-standbys.ts";
@@ -66,7 +67,9 @@ export class CopyActions {
   }
 
   onInstalled(target: SimulatedNode): void {
-    const from = this.#world.state.serviceByName("shop_db")?.move?.from;
+    const { state } = this.#world;
+    const service = state.serviceByName("shop_db");
+    const from = service && (findMove(state, service.id) ?? service.move)?.from;
     const [source, mistake] = [from && this.#disks.get(from), this.#afterInstall];
     this.#afterInstall = "";
     if (source === undefined || mistake === "") return;

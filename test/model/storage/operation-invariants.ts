@@ -3,11 +3,13 @@ import type { AppliedChange, State } from "../../../manager/store/state.ts";
 import { isRestoreOrRecovery, isUnfinished } from "../../../model/backup/run.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getServingService, isHeld, isReplica } from "../../../model/release/hold.ts";
+import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import { isLive, isRunning } from "../../../model/task/task.ts";
 import { getReservation } from "../../../model/volume/copy-state.ts";
-import { isMoveActive, type VolumeMove } from "../../../model/volume/move.ts";
+import type { VolumeMove } from "../../../model/volume/move.ts";
+import { findMove, isMoveActive } from "../../../model/volume/switch.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { DataInvariant } from "./data-invariant.ts";
 
@@ -16,14 +18,15 @@ export function listCompletedMoves(changes: readonly AppliedChange[]): readonly 
   return changes.flatMap(({ change, before }) => {
     if (change.table !== "service" || change.row?.move?.state !== "completed") return [];
     const old = before as Service | undefined; // The cast is safe because this is a service change.
-    return isMoveActive(old?.move) ? [{ ...change.row, move: change.row.move }] : [];
+    return old !== undefined && old.move?.id !== change.row.move.id ? [{ ...change.row, move: change.row.move }] : [];
   });
 }
 
 /** Checks the invariants of held updates, moves and restores after a Raft entry. */
 export function checkOperations(state: State, changes: readonly AppliedChange[]): void {
   for (const service of state.services()) {
-    const { id, spec, specVersion, move } = service;
+    const { id, spec, specVersion } = service;
+    const move = findMove(state, id);
     if (isHeld(service)) {
       const early = state
         .tasksOfService(id)
@@ -35,6 +38,17 @@ export function checkOperations(state: State, changes: readonly AppliedChange[])
       (run) => run.service?.id === id && run.slot === move.slot && isRestoreOrRecovery(run) && isUnfinished(run),
     );
     assertInvariant(restore === undefined, `${spec.Name} is being moved and restored at the same time`);
+  }
+  for (const { id, source, phase, serviceId, slot } of state.switches()) {
+    const [service, run] = [state.service(serviceId), state.get("backupRun", id)];
+    assertInvariant(source !== "backup" || (run !== undefined && isUnfinished(run)), `switch ${id} outlives its run`);
+    // The hold of a restore expires if the task does not stop.
+    if (source === "backup" || service === undefined || service.removedAt !== undefined) continue;
+    const isHeldBySwitch = findSlotHold(service, slot)?.owner === id;
+    assertInvariant(
+      isHeldBySwitch === (phase === "switching" || phase === "undoing"),
+      `switch ${id} is ${phase}, but its slot is ${isHeldBySwitch ? "held" : "not held"}`,
+    );
   }
   for (const service of listCompletedMoves(changes)) {
     const { spec, previousSpec, move } = service;

@@ -17,6 +17,7 @@ import {
   standbyStorageQuery,
 } from "../../../model/parse/node-queries.ts";
 import { standbyOperationChannel } from "../../../model/volume/standby-protocol.ts";
+import { listMoves } from "../../../model/volume/switch.ts";
 import type { Random } from "../../../raft/test/random.ts";
 import { assertInvariant } from "../invariant.ts";
 
@@ -153,7 +154,7 @@ export class SimulatedLeader {
           topic === standbyCopyQuery.topic ||
             topic === standbyStorageQuery.topic ||
             topic === refreshCountsQuery.topic ||
-            (topic === missingPathsQuery.topic && !this.#world.state.has("service", "trait", "moving")),
+            (topic === missingPathsQuery.topic && listMoves(this.#world.state).length === 0),
         ),
     });
   }

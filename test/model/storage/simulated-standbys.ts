@@ -140,7 +140,7 @@ export class SimulatedStandbys {
     for (const { change, before } of changes) {
       const failover = change.table === "service" ? change.row?.failover : undefined;
       const old = before as Service | undefined; // The cast is safe because only a service has a failover.
-      if (failover?.state !== "completed" || old?.failover?.state !== "installing") continue;
+      if (failover?.state !== "completed" || old === undefined || old.failover !== undefined) continue;
       const { installed, current } = this.#files.get(failover.standbyId) ?? {};
       assertInvariant(installed !== undefined, `${old.spec.Name} was switched to a copy that is not installed`);
       assertInvariant(failover.capturedAt <= (current?.capturedAt ?? 0), "the copy is older than reported");

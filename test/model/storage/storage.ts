@@ -36,7 +36,6 @@ import { isLive, type Task, type TaskState } from "../../../model/task/task.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import type { DataMount } from "../../../model/volume/data-mount.ts";
 import type { MarkRequest } from "../../../model/volume/mark.ts";
-import { isMoveInProgress } from "../../../model/volume/move.ts";
 import { type MoveOperation, moveOperationChannel, type VolumesQuery } from "../../../model/volume/move-protocol.ts";
 import { listCountsBehind } from "../../../model/volume/refresh-count.ts";
 import { type StandbyOperation, standbyOperationChannel } from "../../../model/volume/standby-protocol.ts";
@@ -156,8 +155,8 @@ export class Storage {
     if (run !== undefined) return `${run.kind} ${run.id} (${run.waitingFor ?? run.step})`;
     const installing = [...state.standbys()].find(({ isInstalling }) => isInstalling);
     if (installing !== undefined) return `the failover to standby ${installing.id}`;
-    const moving = [...state.services()].find(({ move }) => isMoveInProgress(move));
-    return moving && `the move of ${moving.spec.Name}`;
+    const [running] = state.switches();
+    return running && `the switch ${running.id} (${running.source}, ${running.phase})`;
   }
 
   changeLeader(): void {

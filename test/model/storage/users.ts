@@ -18,6 +18,7 @@ import { getRequestedService, getServingService } from "../../../model/release/h
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { listStandbyCopies } from "../../../model/volume/standby.ts";
+import { findMove } from "../../../model/volume/switch.ts";
 import type { SimulatedTarget } from "./simulated-node.ts";
 
 const deployer: Caller = { name: "ci", role: "deploy", stacks: ["shop"] };
@@ -64,7 +65,7 @@ export class Users {
     // A backup saves what the service mounts when it starts. If an admin has changed that, the admin chose the data.
     if (user !== deployer.name && ("spec" in command || "revision" in command || command.kind === "promoteService"))
       for (const run of this.#world.state.backupRuns()) if (run.kind === "backup") this.requesters.delete(run.id);
-    const ids = command.kind === "moveService" ? this.#world.state.service(command.id)?.move?.id : result?.id;
+    const ids = command.kind === "moveService" ? findMove(this.#world.state, command.id)?.id : result?.id;
     for (const id of ids?.split(",") ?? []) this.requesters.set(id, user);
   }
 

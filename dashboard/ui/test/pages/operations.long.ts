@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
 import { moveCommand } from "../../../../manager/plan/scenario/volumes.ts";
 import type { MoveStep } from "../../../../model/volume/move.ts";
+import { findMove } from "../../../../model/volume/switch.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { StorageCluster } from "../storage-cluster.ts";
 
@@ -15,11 +16,12 @@ beforeEach(() => {
 });
 
 function move(argument: string): void {
-  storage.simulation.run(moveCommand(storage.service("shop_db"), [argument]));
+  storage.simulation.run(moveCommand(storage.simulation.state, storage.service("shop_db"), [argument]));
 }
 
 function advanceMove(step: MoveStep): void {
-  const { id, move: current } = storage.service("shop_db");
+  const { id } = storage.service("shop_db");
+  const current = findMove(storage.simulation.state, id);
   storage.simulation.run({ kind: "advanceMove", id, moveId: current?.id ?? "", step });
 }
 

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import type { Locator } from "playwright-core";
 import { beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
+import { listFailovers } from "../../../../model/volume/switch.ts";
 import { cluster, link, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { StorageCluster } from "../storage-cluster.ts";
 
@@ -516,11 +517,12 @@ describe("standby copies", () => {
     await user.waitForText("If the data is permanently lost, fail over to the standby copy or");
     await user.openAction("Fail over");
     await submit("later writes will be lost");
-    expect(storage.service("shop_db").failover).toMatchObject({ from: "w1", to: "m1", state: "installing" });
+    const [failover] = listFailovers(storage.simulation.state);
+    expect(failover).toMatchObject({ from: "w1", to: "m1" });
     // A hidden page does not poll, so only the live stream can remove the banners.
     await page.evaluate(() => Object.defineProperty(document, "hidden", { value: true }));
     await user.waitForText("reserved");
-    const { standbyId = "", capturedAt = 0 } = storage.service("shop_db").failover ?? {};
+    const { id: standbyId = "", capturedAt = 0 } = failover ?? {};
     storage.simulation.node("m1").volumes.set("shop_data", 1);
     storage.simulation.run({ kind: "endFailover", standbyId, outcome: { capturedAt } });
     storage.simulation.settle();

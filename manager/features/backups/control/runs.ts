@@ -14,7 +14,7 @@ import {
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
-import { releaseSlots } from "../../../operations/slot-hold.ts";
+import { endSwitch } from "../../../operations/volume-switch.ts";
 import type { Draft } from "../../../store/draft.ts";
 
 /* Functions that create, update and finish the stored backup runs. */
@@ -106,7 +106,7 @@ export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: I
 /** If the run stopped a task, allows that task to restart. Returns the run with the downtime recorded. */
 export function releaseRun(draft: Draft, run: BackupRun, now: Instant): BackupRun {
   if (run.heldAt === undefined) return run;
-  if (run.service !== undefined) releaseSlots(draft, run.id);
+  if (run.service !== undefined) endSwitch(draft, run.id);
   return { ...omit(run, ["heldAt"]), downtimeMs: Math.max(0, now - run.heldAt) };
 }
 

@@ -24,10 +24,12 @@ import { volumeId } from "../../../../model/cluster/volume.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import { getKeptVolumeName } from "../../../../model/volume/move-protocol.ts";
+import { findSwitch, type RestoreSwitch } from "../../../../model/volume/switch.ts";
 import { hasStackPrefix } from "../../../authz/rbac/stack-owner.ts";
 import { abandonReleaseTasks } from "../../../operations/recovery.ts";
 import { listVolumes, type Replica } from "../../../operations/replica.ts";
-import { holdSidecars } from "../../../operations/slot-hold.ts";
+import { holdSlot } from "../../../operations/slot-hold.ts";
+import { beginSwitch, commitSwitch, stopForSwitch, updateSwitch } from "../../../operations/volume-switch.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { listSidecarTasks } from "../../../volume/sidecars.ts";
 import { describeOtherWriter, findDataNode, mayStopForBackup, tooFewTasksError } from "../backup-job.ts";
@@ -35,14 +37,7 @@ import { checkDestination } from "../restore-plan.ts";
 import { explainDamage, planCommitChecks } from "../verification.ts";
 import { recordDamage } from "./damage.ts";
 import { applyFindings } from "./findings.ts";
-import {
-  findOperationObstacle,
-  getDowntimeError,
-  getDowntimeLimit,
-  holdReplica,
-  isStoppedByRun,
-  switchReplica,
-} from "./hold.ts";
+import { findOperationObstacle, getDowntimeError, getDowntimeLimit, getHoldReason, isStoppedByRun } from "./hold.ts";
 import { forgetExpiredSnapshots, formatFullTargetFix, pruneFullTarget, queuePruning } from "./prune.ts";
 import { assignJob, finishRun, type RunContext, releaseRun } from "./runs.ts";
 import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
@@ -159,9 +154,7 @@ function completeJob(draft: Draft, started: StartedRun, result: JobResult, conte
     rejectRepeatedRestore(draft, run, spec, now);
     stopTask(draft, run, now);
   } else if (spec.kind === "install") {
-    const replica = findReplica(draft, run);
-    const names = spec.volumes.map(({ name }) => name);
-    if (replica !== undefined) switchReplica(draft, replica, { run, names, now });
+    if (findReplica(draft, run) !== undefined) commitSwitch(draft, requireSwitch(draft, run), now);
     const previousVolumes = spec.volumes
       .map(({ previousName }) => previousName)
       .filter((name) => report.previousVolumes?.includes(name) === true);
@@ -186,13 +179,22 @@ function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
     if (writer !== undefined) throw precondition(writer.obstacle);
   }
   if (run.kind === "recover") abandonReleaseTasks(draft, replica, now);
-  holdReplica(draft, replica, { run, until: now + getDowntimeLimit(replica, run) });
-  holdSidecars(draft, replica.service, { nodeId: run.nodeId, names: listReplacedVolumes(run) }, run.id);
+  const { id, slot, nodeId: to, job } = run;
+  const hold = { reason: getHoldReason(run), until: now + getDowntimeLimit(replica, run) };
+  if (job?.spec.kind === "restore") {
+    const volumes = job.spec.volumes.map(({ name }) => name);
+    const subject = { id, serviceId: replica.service.id, slot, volumes, from: to, to, startedAt: now };
+    const next = { ...subject, source: "backup", phase: "switching", abandoned: [] } as const;
+    beginSwitch(draft, next);
+    stopForSwitch(draft, next, hold);
+  } else holdSlot(draft, replica.service.id, { owner: id, slot, ...hold });
   draft.put("backupRun", { ...run, step: "stopping", heldAt: now });
 }
 
-function listReplacedVolumes({ job }: StartedRun): readonly string[] {
-  return job?.spec.kind === "restore" ? job.spec.volumes.map(({ name }) => name) : [];
+function requireSwitch(draft: Draft, { id }: BackupRun): RestoreSwitch {
+  const current = findSwitch(draft, id);
+  if (current?.source !== "backup") throw precondition("the run no longer holds the replica");
+  return current;
 }
 
 /** Starts the run's next job once the replica's task has stopped. A restore also waits for the sidecars. */
@@ -206,8 +208,9 @@ export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replic
       expects: { target: run.target, exists: true },
     });
   if (previous?.kind !== "restore") return;
-  if (listSidecarTasks(draft, replica.service, run.nodeId, listReplacedVolumes(run)).length > 0) return;
-  const abandoned = requireRestorable(draft, run, previous);
+  const current = requireSwitch(draft, run);
+  if (listSidecarTasks(draft, replica.service, run.nodeId, current.volumes).length > 0) return;
+  updateSwitch(draft, { ...current, abandoned: requireRestorable(draft, run, previous) });
   const job: InstallJob = {
     kind: "install",
     volumes: previous.volumes.map(({ name, stagingName }) => {
@@ -215,8 +218,9 @@ export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replic
     }),
     ...(run.service?.stack !== undefined && { stack: run.service.stack }),
   };
-  holdReplica(draft, replica, { run });
-  assignJob(draft, { ...run, abandoned }, "install", job);
+  // The hold no longer expires, because only the node can confirm that the volumes are complete.
+  holdSlot(draft, replica.service.id, { owner: run.id, slot: run.slot, reason: getHoldReason(run) });
+  assignJob(draft, run, "install", job);
 }
 
 /**

@@ -2,8 +2,9 @@ import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { ServiceMove } from "../../../../model/api/volume-responses.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { getChannelQuery, moveProgressQuery } from "../../../../model/parse/node-queries.ts";
-import { type ActiveMove, isMoveActive, isMoveStarting, type MoveCommand } from "../../../../model/volume/move.ts";
+import type { MoveCommand } from "../../../../model/volume/move.ts";
 import { moveOperationChannel } from "../../../../model/volume/move-protocol.ts";
+import { findMove, isMoveActive, type MoveSwitch } from "../../../../model/volume/switch.ts";
 import { getClusterView } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
@@ -59,10 +60,14 @@ function parseMove(manager: ManagerBackend, { params, query }: Call): MoveComman
   return { kind: "moveService", id: service.id, nodeId, ...(slot && { slot }) };
 }
 
+const phaseNames = { staging: "copying", switching: "switching", starting: "starting" } as const;
+
 async function getMove(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
-  const { spec, move } = findService(manager.view(), params["id"] ?? "");
+  const { id, spec, move: result } = findService(manager.view(), params["id"] ?? "");
+  const running = findMove(manager.view(), id);
+  const move = running ?? result;
   if (move === undefined) throw new SkeinError("NOT_FOUND", { kind: "move of service", name: spec.Name });
-  const returnOf = isMoveActive(move) ? move.returnOf : undefined;
+  const returnOf = running?.returnOf;
   const [from, to] = returnOf === undefined ? [move.from, move.to] : [move.to ?? move.from, move.from];
   const response = buildResponse<ServiceMove>({
     ID: move.returnOf?.id ?? move.id,
@@ -70,13 +75,13 @@ async function getMove(manager: ManagerBackend, { params, signal }: Call): Promi
     Volumes: move.volumes,
     From: getNodeName(manager.view(), from),
     To: to && getNodeName(manager.view(), to),
-    State: returnOf !== undefined ? "returning" : isMoveStarting(move) ? "starting" : move.state,
+    State: returnOf !== undefined ? "returning" : "phase" in move ? phaseNames[move.phase] : move.state,
     StartedAt: formatRfc3339(move.startedAt),
     StoppedAt: formatOptionalRfc3339(move.stoppedAt),
-    EndedAt: isMoveStarting(move) ? undefined : formatOptionalRfc3339(move.endedAt),
-    Error: returnOf?.error ?? move.error,
-    KeptVolumes: move.state === "completed" ? move.keptVolumes : undefined,
-    Progress: isMoveActive(move) ? await requestProgress(manager, move, signal) : undefined,
+    EndedAt: running ? undefined : formatOptionalRfc3339(result?.endedAt),
+    Error: returnOf?.error ?? result?.error,
+    KeptVolumes: result?.state === "completed" ? result.keptVolumes : undefined,
+    Progress: isMoveActive(running) ? await requestProgress(manager, running, signal) : undefined,
   });
   return json(200, response);
 }
@@ -89,7 +94,7 @@ const progressTimeoutMs = 2_000;
  */
 async function requestProgress(
   manager: ManagerBackend,
-  move: ActiveMove,
+  move: MoveSwitch,
   signal: AbortSignal,
 ): Promise<ServiceMove["Progress"]> {
   const timeout = AbortSignal.any([signal, AbortSignal.timeout(progressTimeoutMs)]);

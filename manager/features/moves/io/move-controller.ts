@@ -16,9 +16,9 @@ import {
 } from "../../../../model/volume/copy-state.ts";
 import { isHostPath } from "../../../../model/volume/data-mount.ts";
 import { getMissingMark } from "../../../../model/volume/mark.ts";
-import { isMoveActive, isMoveInProgress, isMoveStarting } from "../../../../model/volume/move.ts";
 import { movesVolumesOnDrain } from "../../../../model/volume/move-labels.ts";
 import type { MoveOperation } from "../../../../model/volume/move-protocol.ts";
+import { findMove, findSwitch, listMoves } from "../../../../model/volume/switch.ts";
 import { getVolumeIds } from "../../../../model/volume/volume-ids.ts";
 import {
   type Controller,
@@ -70,6 +70,7 @@ export function createMoveController(port: LeaderPort): Controller {
 }
 
 function affectsMoves(view: IndexedView, { table, row }: Change): boolean {
+  if (table === "replica") return true;
   if (table === "service") return row?.move !== undefined || (row !== undefined && movesVolumesOnDrain(row.spec));
   if (table === "volume" && (!mayBeMounted(row) || row?.decidedAt !== undefined)) return true;
   if (table !== "node" && table !== "volume" && table !== "standby") return false;
@@ -93,7 +94,6 @@ class MovePlanner {
 
   plan(): Plan {
     const { view, now } = this.#context;
-    const movingServices = view.find("service", "trait", "moving");
     const wakeTimes: Instant[] = [];
     const runGuarded = (id: string, work: () => Instant): void => {
       try {
@@ -103,14 +103,14 @@ class MovePlanner {
         this.#jobs.set(job.key, createFailingJob(job, error));
       }
     };
-    for (const { id, move } of movingServices) {
-      if (isMoveActive(move)) this.#addJob(move.id, () => new MoveRunner(this.#port, id, move).run());
-      if (isMoveStarting(move)) this.#addJob(`start/${move.id}`, () => monitorStart(this.#port, id, move.id));
-    }
+    for (const move of listMoves(view))
+      if (move.phase === "starting")
+        this.#addJob(`start/${move.id}`, () => monitorStart(this.#port, move.serviceId, move.id));
+      else this.#addJob(move.id, () => new MoveRunner(this.#port, move.serviceId, move).run());
     const movableServices = view.find("service", "trait", "movable");
     if (movableServices.length > 0 && [...view.nodes()].some(({ spec }) => spec.Availability === "drain"))
-      for (const service of movableServices) runGuarded(service.id, () => this.#drain(service, movingServices, now));
-    for (const copy of view.supersededVolumes()) runGuarded(copy.id, () => this.#cleanUp(copy, movingServices, now));
+      for (const service of movableServices) runGuarded(service.id, () => this.#drain(service, now));
+    for (const copy of view.supersededVolumes()) runGuarded(copy.id, () => this.#cleanUp(copy, now));
     for (const copy of view.find("volume", "unmarked", "yes")) runGuarded(copy.id, () => this.#mark(copy, now));
     return { jobs: [...this.#jobs.values()], wakeAt: getMinimum(wakeTimes) };
   }
@@ -118,10 +118,10 @@ class MovePlanner {
   /**
    * Starts the service's next volume move off a drained node. Each node is the source of at most one move at a time.
    */
-  #drain(service: Service, movingServices: readonly Service[], now: Instant): Instant {
+  #drain(service: Service, now: Instant): Instant {
     const { view } = this.#context;
-    const drainedSlot = isMoveInProgress(service.move) ? undefined : findDrainedSlot(view, service);
-    if (drainedSlot === undefined || movingServices.some(({ move }) => move?.from === drainedSlot.from)) return never;
+    const drainedSlot = findMove(view, service.id) ? undefined : findDrainedSlot(view, service);
+    if (drainedSlot === undefined || listMoves(view).some(({ from }) => from === drainedSlot.from)) return never;
     const { attempt, at } = getNextAttempt(view, service.move, drainedSlot);
     if (at > now) return at;
     const key = `drain/${drainedSlot.from}`;
@@ -139,7 +139,7 @@ class MovePlanner {
     return this.#addJob(key, () => this.#port.submit(command, this.#port.signal));
   }
 
-  #cleanUp(copy: Volume, movingServices: readonly Service[], now: Instant): Instant {
+  #cleanUp(copy: Volume, now: Instant): Instant {
     const { id, name, nodeId } = copy;
     const [moveId, old] = [getReservation(copy)?.by, getOldCopy(copy)];
     const { at = never, fingerprint = "" } = old?.expiry ?? {};
@@ -150,11 +150,11 @@ class MovePlanner {
     if (standby !== undefined && getStandbyState(standby) === "installing") return never;
     if (moveId === undefined && old?.keptFor !== undefined) return this.#retryReturn(view.service(old.keptFor), now);
     if (moveId === undefined && isHostPath(name)) return never; // Only a user deletes a host path.
-    if (moveId === undefined ? expiresAt > now : movingServices.some(({ move }) => move?.id === moveId))
-      return moveId === undefined ? expiresAt : never;
+    if (moveId === undefined && expiresAt > now) return expiresAt;
+    if (findSwitch(view, moveId) !== undefined) return never;
     if (getAvailability(view, copy) !== "available") return never;
     // The service returns to the old copy if its task does not start on the target.
-    if (movingServices.some(({ move }) => move?.from === nodeId && move.volumes.includes(name))) return never;
+    if (listMoves(view).some(({ from, volumes }) => from === nodeId && volumes.includes(name))) return never;
     // Keep an expired copy while the current copy is unavailable, because outdated data is better than no data.
     const availableCopies = [...view.volumesNamed(name)].filter(
       (other) => mayHoldLocalData(other) && getAvailability(view, other) === "available",

@@ -14,9 +14,10 @@ import type { Service } from "../../../../model/service/service.ts";
 import { getOldCopy } from "../../../../model/volume/copy-state.ts";
 import { isDatabaseDirectory } from "../../../../model/volume/database.ts";
 import { detectLostFiles } from "../../../../model/volume/emptied-volumes.ts";
-import { type ActiveMove, isMoveActive, type MoveStep } from "../../../../model/volume/move.ts";
+import type { MoveStep } from "../../../../model/volume/move.ts";
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
 import { listCompleteStandbys } from "../../../../model/volume/standby.ts";
+import { findMove, findSwitch, isMoveActive, type MoveSwitch } from "../../../../model/volume/switch.ts";
 import type { LeaderPort } from "../../../io/controller/controller.ts";
 import { isInterruption, longOperationMs, runQuery, withDeadline } from "../../../io/controller/node-operations.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
@@ -63,13 +64,13 @@ const sessionCheckMs = 250;
 export class MoveRunner {
   readonly #port: LeaderPort;
   readonly #serviceId: ServiceId;
-  readonly #move: ActiveMove;
+  readonly #move: MoveSwitch;
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal;
   #listingMs = 0;
   #nextCommit = Promise.withResolvers<void>();
 
-  constructor(port: LeaderPort, serviceId: ServiceId, move: ActiveMove) {
+  constructor(port: LeaderPort, serviceId: ServiceId, move: MoveSwitch) {
     this.#port = port;
     this.#serviceId = serviceId;
     this.#move = move;
@@ -81,10 +82,10 @@ export class MoveRunner {
     const stopListening = this.#port.onCommit(() => this.#checkConditions());
     try {
       this.#checkConditions();
-      const { state, returnOf } = this.#move;
+      const { phase, returnOf } = this.#move;
       // Fail the move, so that the task restarts on the source node. This is faster and more reliable than determining
       // how far the previous leader got. A return starts over instead, because the task cannot run on its source.
-      if (state === "switching" && returnOf === undefined)
+      if (phase === "switching" && returnOf === undefined)
         throw new Error("the leader changed while the task was stopped");
       if (returnOf === undefined) await this.#switchNodes(await this.#resume(() => this.#copyWhileRunning()));
       else await this.#resume(() => this.#returnData(returnOf.fingerprints));
@@ -198,13 +199,17 @@ export class MoveRunner {
   }
 
   #mayStop(): boolean {
-    return mayStopSlot(this.#port.view(), this.#service, this.#move.slot);
+    return mayStopSlot(this.#port.view(), this.#service, this.#move);
   }
 
   /** Returns false if another operation started, or another replica failed, just before the step was committed. */
   async #requestStop(): Promise<boolean> {
     await this.#advance({ kind: "stop" });
-    return this.#service.move?.state === "switching";
+    return this.#isSwitching;
+  }
+
+  get #isSwitching(): boolean {
+    return findSwitch(this.#port.view(), this.#move.id)?.phase === "switching";
   }
 
   async #awaitStop(): Promise<void> {
@@ -245,7 +250,7 @@ export class MoveRunner {
   /** Moves the data back. Nothing is copied if both copies are still as the previous move left them. */
   async #returnData(installed: readonly string[]): Promise<void> {
     const { from, to, volumes } = this.#move;
-    while (this.#service.move?.state !== "switching") {
+    while (!this.#isSwitching) {
       await this.#waitUntil(() => this.#mayStop(), stopPermissionTimeout);
       await this.#requestStop();
     }
@@ -280,7 +285,7 @@ export class MoveRunner {
   #checkConditions(): void {
     const view = this.#port.view();
     const service = view.service(this.#serviceId);
-    const move = service?.move;
+    const move = findMove(view, this.#serviceId);
     const isCurrent = service !== undefined && isMoveActive(move) && move.id === this.#move.id;
     try {
       const problem = isCurrent ? findMoveProblem(view, service, move) : "the move is no longer in progress";

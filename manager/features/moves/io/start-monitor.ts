@@ -1,6 +1,7 @@
 import type { ServiceId } from "../../../../base/id.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
-import { isMoveStarting, type MoveStep } from "../../../../model/volume/move.ts";
+import type { MoveStep } from "../../../../model/volume/move.ts";
+import { findMove } from "../../../../model/volume/switch.ts";
 import type { LeaderPort } from "../../../io/controller/controller.ts";
 import { getNodeName } from "../../../io/controller/node-operations.ts";
 import { getStartLimitsMs, getStartState } from "../move-start.ts";
@@ -13,8 +14,8 @@ export async function monitorStart(port: LeaderPort, id: ServiceId, moveId: stri
   let last = { kind: "", since: 0 };
   for (;;) {
     const service = view().service(id);
-    const move = service?.move;
-    if (service === undefined || !isMoveStarting(move) || move.id !== moveId) return;
+    const move = findMove(view(), id);
+    if (service === undefined || move?.phase !== "starting" || move.id !== moveId) return;
     const state = getStartState(view(), service, move);
     if (state.kind !== last.kind) last = { kind: state.kind, since: clock.monotonic() };
     if (clock.monotonic() - last.since >= getStartLimitsMs(service)[state.kind]) {

@@ -4,6 +4,7 @@ import { asId } from "../../../../base/id.ts";
 import type { FailoverStarted, ServiceFailover } from "../../../../model/api/volume-responses.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { listFailovers } from "../../../../model/volume/switch.ts";
 import { authorizeEarly } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
@@ -120,9 +121,11 @@ export function respondToFailover({ id }: CommandResult): ApiResponse {
 
 async function getFailover(manager: ManagerBackend, { params }: Call): Promise<ApiResponse> {
   const view = manager.view();
-  const { spec, failover } = findService(view, params["id"] ?? "");
+  const { id, spec, failover: result } = findService(view, params["id"] ?? "");
+  const failover = listFailovers(view).find(({ serviceId }) => serviceId === id) ?? result;
   if (failover === undefined) throw new SkeinError("NOT_FOUND", { kind: "failover of service", name: spec.Name });
-  const { slot, from, to, state, startedAt, endedAt, capturedAt, error, keptVolumes } = failover;
+  const { slot, from, to, startedAt, capturedAt } = failover;
+  const { state = "installing", endedAt, error, keptVolumes } = result ?? {};
   const response: ServiceFailover = {
     Slot: slot,
     From: getNodeName(view, from),

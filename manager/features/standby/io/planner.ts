@@ -7,7 +7,8 @@ import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { parseInstallReport } from "../../../../model/parse/standby-message.ts";
 import { getOldCopy, getReservation, getStandbyState } from "../../../../model/volume/copy-state.ts";
-import { type Failover, findService, isComplete } from "../../../../model/volume/standby.ts";
+import { findService, isComplete } from "../../../../model/volume/standby.ts";
+import { type FailoverSwitch, findSwitch, isFailoverInPlace } from "../../../../model/volume/switch.ts";
 import type { Job, LeaderPort, Plan, PlanContext } from "../../../io/controller/controller.ts";
 import { isInterruption } from "../../../io/controller/node-operations.ts";
 import { listOldCopiesToKeep } from "../../../volume/move-checks.ts";
@@ -94,12 +95,12 @@ function planStandby(
 }
 
 /** Rejects if the connection to the node is interrupted. The runtime then runs the job again. */
-async function runFailover(port: LeaderPort, standby: PlacedStandby, failover: Failover): Promise<void> {
+async function runFailover(port: LeaderPort, standby: PlacedStandby, failover: FailoverSwitch): Promise<void> {
   const { id: standbyId, to, volumes } = standby;
   const replaceable = volumes.flatMap(
     (name) => getOldCopy(port.view().volume(volumeId(to, name)))?.expiry?.fingerprint ?? [],
   );
-  const isInPlace = standby.isInPlace === true;
+  const isInPlace = failover.from === failover.to;
   const namesToKeep = isInPlace ? volumes : listOldCopiesToKeep(port.view(), standby);
   const request = { nodeId: to, step: { kind: "install", replaceable, namesToKeep, isInPlace } } as const;
   let outcome: EndFailover["outcome"];
@@ -118,7 +119,8 @@ async function runFailover(port: LeaderPort, standby: PlacedStandby, failover: F
 }
 
 async function revert(port: LeaderPort, standby: PlacedStandby): Promise<void> {
-  const { id: standbyId, to, isInPlace = false } = standby;
+  const { id: standbyId, to } = standby;
+  const isInPlace = isFailoverInPlace(findSwitch(port.view(), standbyId));
   // A volume that has lost its reservation may be in use, for example after a state restore. The volumes must then stay.
   const isReserved = standby.volumes.every(
     (name) => getReservation(port.view().volume(volumeId(to, name)))?.by === standbyId,

@@ -9,7 +9,7 @@ export function createStandbyController(port: LeaderPort): Controller {
     watches: ({ table, id }) =>
       table === "standby" ||
       ((table === "node" || table === "volumeReport") && hasStandbyFiles(port.view(), asId(id))) ||
-      ((table === "service" || table === "node" || table === "volume") && isInUse(port.view())),
+      ((table === "service" || table === "replica" || table === "node" || table === "volume") && isInUse(port.view())),
     plan: planLazily(isNeeded, async () => {
       const { planStandbyJobs } = await import("./planner.ts");
       return (context) => planStandbyJobs(port, context);
