@@ -3,11 +3,10 @@ import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { isReplica } from "../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../model/service/service.ts";
-import { compareByAge, isAssigned, isLive, isTerminal, type Task } from "../../model/task/task.ts";
+import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { listTaskSources } from "../../model/volume/data-mount.ts";
 import { listCopiedMounts } from "../volume/copied-mounts.ts";
 import { expandVolumeName, findMountingTasks, getSlotTask, getTemplateNode } from "../volume/copies.ts";
-import { type VolumeLocation, VolumeLocator } from "../volume/locator.ts";
 
 /**
  * One replica of a service, identified by its slot. While an update waits for its release command or canary, the
@@ -39,19 +38,6 @@ export function listVolumes(view: View, { service, slot }: Replica, nodeId: Node
 
 export function listTasks(view: View, { service, slot }: Replica): readonly Task[] {
   return [...view.tasksOfService(service.id)].filter((task) => task.slot === slot && isReplica(task));
-}
-
-/** Returns the node on which the replica runs or last ran. */
-export function findLastNode(view: View, replica: Replica): NodeId | undefined {
-  const row = view.replica(replica.service.id, replica.slot);
-  const newest = listTasks(view, replica).filter(isLive).sort(compareByAge).at(-1);
-  return (newest === undefined || row?.earlierTaskIds.includes(newest.id) ? undefined : newest.nodeId) ?? row?.nodeId;
-}
-
-/** Returns the location of the replica's data. */
-export function locateReplica(view: View, replica: Replica): VolumeLocation {
-  const { service, slot } = replica;
-  return new VolumeLocator(view, service, service.spec.TaskTemplate).locate(slot, findLastNode(view, replica));
 }
 
 /** Returns the tasks that may be using one of the volumes on that node. Tasks of all services are included. */

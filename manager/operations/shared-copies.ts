@@ -8,8 +8,8 @@ import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
 import { followsVolumes } from "../volume/copies.ts";
-import { listSlots } from "../volume/slot-data.ts";
-import { findLastNode, listVolumes, type Replica } from "./replica.ts";
+import { findLastNode, listSlots } from "../volume/slot-data.ts";
+import { listVolumes, type Replica } from "./replica.ts";
 
 /** Returns the replicas that run on this copy, or that ran on it last and return to it when they start. */
 export function listReplicasOnCopy(view: View, copy: Volume): readonly Replica[] {

@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { findMove } from "../../model/volume/switch.ts";
-import { findLastNode } from "../operations/replica.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
-import { listSlots } from "./slot-data.ts";
+import { findLastNode, listSlots } from "./slot-data.ts";
 
 function run(script: string): ScenarioRunner {
   const scenario = new ScenarioRunner();

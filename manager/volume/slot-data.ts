@@ -4,7 +4,7 @@ import type { View } from "../../model/cluster/view.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { getMode, isJob, type Service } from "../../model/service/service.ts";
 import { compareSlotsOf } from "../../model/service/slot-order.ts";
-import { isLive, type Task } from "../../model/task/task.ts";
+import { compareByAge, isLive, type Task } from "../../model/task/task.ts";
 import { listCopiedMounts } from "./copied-mounts.ts";
 import { followsVolumes } from "./copies.ts";
 import { type VolumeLocation, VolumeLocator } from "./locator.ts";
@@ -37,12 +37,12 @@ export function listSlots(view: View, service: Service): readonly number[] {
 function listSlotsWithData(view: View, service: Service): readonly number[] {
   const scheduled = Object.keys(view.backupSchedule(service.id)?.slots ?? {}).map(Number);
   if (scheduled.length > 0 && !dumpsPrimary(service.spec))
-    return scheduled.filter((slot) => locateSlot(view, service, slot).kind !== "anywhere");
+    return scheduled.filter((slot) => locateReplica(view, { service, slot }).kind !== "anywhere");
   const tasks = [...view.tasksOfService(service.id)].filter(isReplica);
   const used = [...view.replicasOf(service.id), ...tasks].map(({ slot }) => slot);
   const slotsByData = new Map<string, number>();
   for (const slot of new Set(used.length === 0 ? [1] : used.sort((left, right) => left - right))) {
-    const location = locateSlot(view, service, slot);
+    const location = locateReplica(view, { service, slot });
     if (location.kind === "anywhere") continue;
     const data =
       location.kind === "node"
@@ -61,9 +61,21 @@ export function listVolumeSlots(view: View, service: Service): readonly number[]
   return slots.length === 0 ? [1] : [...new Set(slots)];
 }
 
-function locateSlot(view: View, service: Service, slot: number): VolumeLocation {
+type Slot = { readonly service: Service; readonly slot: number };
+
+/** Returns the node on which the replica runs or last ran. A replica has no row until a task has used a data mount. */
+export function findLastNode(view: View, { service, slot }: Slot): NodeId | undefined {
+  const nodeId = view.replica(service.id, slot)?.nodeId;
+  if (nodeId !== undefined) return nodeId;
+  const tasks = getSlotTasks(view, service, slot).filter((task) => isReplica(task) && isLive(task));
+  return tasks.toSorted(compareByAge).at(-1)?.nodeId;
+}
+
+/** Checks the copies on the replica's last node. Other nodes are searched only if the data is not there. */
+export function locateReplica(view: View, replica: Slot): VolumeLocation {
+  const { service, slot } = replica;
   const locator = new VolumeLocator(view, service, getServingService(service).spec.TaskTemplate);
-  return locator.locate(slot);
+  return locator.locate(slot, findLastNode(view, replica));
 }
 
 export function getSlotTasks(view: View, service: Service, slot: number): readonly Task[] {
@@ -72,10 +84,9 @@ export function getSlotTasks(view: View, service: Service, slot: number): readon
 
 /** Returns the node that has the slot's data, or undefined if there is no data or its location is ambiguous. */
 export function locateSlotData(view: View, service: Service, slot: number): NodeId | undefined {
-  const tasks = getSlotTasks(view, service, slot);
-  const running = tasks.find((task) => isLive(task) && task.status.runningAt !== undefined);
-  if (running !== undefined) return running.nodeId;
-  const location = locateSlot(view, service, slot);
+  if (getSlotTasks(view, service, slot).some((task) => isLive(task) && task.status.runningAt !== undefined))
+    return findLastNode(view, { service, slot });
+  const location = locateReplica(view, { service, slot });
   return location.kind === "node" ? location.nodeId : undefined;
 }
 

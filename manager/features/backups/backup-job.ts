@@ -20,18 +20,13 @@ import { getNodeName } from "../../../model/node/description.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { compareStates, isLive, isRunning, type Task } from "../../../model/task/task.ts";
-import {
-  findTasksUsingVolumes,
-  listTasks,
-  listVolumes,
-  locateReplica,
-  type Replica,
-} from "../../operations/replica.ts";
+import { findTasksUsingVolumes, listTasks, listVolumes, type Replica } from "../../operations/replica.ts";
 import { listSlots } from "../../operations/slots.ts";
 import { isOutdated } from "../../plan/reconcile/outdated.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { keepsMinAvailable } from "../../volume/move-checks.ts";
 import { isReader } from "../../volume/sidecars.ts";
+import { locateReplica } from "../../volume/slot-data.ts";
 import { findPrimaryTask } from "./primary.ts";
 
 /** The reason why a backup or restore cannot start now. */

@@ -21,11 +21,9 @@ import { toVolumeName } from "../../../model/volume/path-name.ts";
 import { listCompleteStandbys } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import {
-  findLastNode,
   findTasksUsingVolumes,
   isNodeLost,
   listVolumes,
-  locateReplica,
   type Replica,
   type ReplicaVolume,
 } from "../../operations/replica.ts";
@@ -35,7 +33,7 @@ import { getAvailability } from "../../volume/copies.ts";
 import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag, formatUseSpareCopy } from "../../volume/hints.ts";
 import { findReplacements, findReplicaCopies } from "../../volume/replica-copies.ts";
 import { isSidecar, listWritableSources } from "../../volume/sidecars.ts";
-import { listSlots } from "../../volume/slot-data.ts";
+import { findLastNode, listSlots, locateReplica } from "../../volume/slot-data.ts";
 
 /*
  * Decides on which node and into which volumes a backup is restored. On failure, these functions throw PRECONDITION

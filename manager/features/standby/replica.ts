@@ -23,13 +23,13 @@ import {
   listUnownedStandbys,
   type Standby,
 } from "../../../model/volume/standby.ts";
-import { findLastNode, isNodeLost, listTasks, listVolumes } from "../../operations/replica.ts";
+import { isNodeLost, listTasks, listVolumes } from "../../operations/replica.ts";
 import { selectRestoreSlot } from "../../operations/slots.ts";
 import { isCopied } from "../../volume/copied-mounts.ts";
 import { getAvailability, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { formatVolumeRollbackHint } from "../../volume/hints.ts";
 import { findTargetProblem } from "../../volume/move-checks.ts";
-import { getSlotVolumes, locateSlotData } from "../../volume/slot-data.ts";
+import { findLastNode, getSlotVolumes, locateSlotData } from "../../volume/slot-data.ts";
 
 /** The current location of a replica's data. */
 export type Source = Pick<Standby, "slot" | "from" | "volumes">;
@@ -39,7 +39,7 @@ export function findSource(view: View, service: Service, slot: number): Source |
   const toSource = (from: NodeId): Source => ({ slot, from, volumes: getSlotVolumes(view, service, slot, from) });
   const located = locateSlotData(view, service, slot);
   if (located !== undefined) return toSource(located);
-  const lastNodeId = findLastNode(view, { service: getServingService(service), slot });
+  const lastNodeId = findLastNode(view, { service, slot });
   // A service that was deployed again has no last node.
   const nodeIds = lastNodeId === undefined ? [...view.standbys()].map(({ from }) => from) : [lastNodeId];
   const [source, other] = [...new Set(nodeIds)].map(toSource).filter(({ from, volumes }) =>

@@ -30,8 +30,9 @@ import { isLive } from "../../../../model/task/task.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import type { Call } from "../../../api/call.ts";
 import { listVisibleServices } from "../../../api/rows.ts";
-import { findLastNode, listVolumes, type Replica } from "../../../operations/replica.ts";
+import { listVolumes, type Replica } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";
+import { findLastNode } from "../../../volume/slot-data.ts";
 import { type RepositoryContent, readDirectories } from "./directories.ts";
 import { findManagerNode, readRepository } from "./repositories.ts";
 

@@ -26,9 +26,10 @@ import { findByIdOrName } from "../../../api/find.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { findNode, findService } from "../../../api/rows.ts";
 import { queryHostObstacle } from "../../../io/volumes/host-checks.ts";
-import { findLastNode, type Replica } from "../../../operations/replica.ts";
+import type { Replica } from "../../../operations/replica.ts";
 import { selectRestoreSlot } from "../../../operations/slots.ts";
 import { followsVolumes } from "../../../volume/copies.ts";
+import { findLastNode } from "../../../volume/slot-data.ts";
 import { findRunNode } from "../backup-job.ts";
 import { planLoadJob, rejectMemberRecovery, requirePrimaryTask, selectBackupSlots } from "../primary.ts";
 import {
