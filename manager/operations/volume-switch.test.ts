@@ -72,5 +72,7 @@ test.each(["complete", "failed"])("gives a new replica a node only if its first 
   if (state === "failed") cluster.run({ kind: "cancelBackupRun", id: runId });
   cluster.settle();
   expect(cluster.getRun(runId).state).toBe(state);
-  expect([...cluster.state.replicasOf(id)].map(({ nodeId }) => nodeId)).toEqual(state === "failed" ? [] : ["w2"]);
+  expect(cluster.state.replica(id, 1)).toEqual(
+    state === "failed" ? undefined : expect.objectContaining({ nodeId: "w2" }),
+  );
 });

@@ -4,7 +4,7 @@ import type { AuditBatch } from "../../model/cluster/audit.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { IdempotencyRecord } from "../../model/cluster/idempotency.ts";
 import { getOwner, toOuterStackKey } from "../../model/cluster/nested-stacks.ts";
-import { replicaId, type StoredReplica } from "../../model/cluster/replica.ts";
+import { isPlaced, type PlacedReplica, replicaId, type StoredReplica } from "../../model/cluster/replica.ts";
 import type { Rows, TableName, View } from "../../model/cluster/view.ts";
 import type { Volume, VolumeReport } from "../../model/cluster/volume.ts";
 import type { Network } from "../../model/network/network.ts";
@@ -140,8 +140,8 @@ export abstract class BaseView extends FeatureView implements IndexedView {
   replica(serviceId: ServiceId, slot: number): StoredReplica | undefined {
     return this.get("replica", replicaId(serviceId, slot));
   }
-  replicasOf(serviceId: ServiceId): Iterable<StoredReplica> {
-    return this.find("replica", "service", serviceId);
+  replicasOf(serviceId: ServiceId): Iterable<PlacedReplica> {
+    return this.find("replica", "service", serviceId).filter(isPlaced);
   }
   releasedReplicas(): Iterable<StoredReplica> {
     return this.find("replica", "released", "yes");

@@ -223,7 +223,7 @@ export function isUsedByService(view: View, copy: Volume): boolean {
     if (configs.length === 0) return false;
     return [...view.replicasOf(service.id)].some(
       ({ slot, nodeId }) =>
-        nodeIds.some((id) => id === nodeId) &&
+        nodeIds.includes(nodeId) &&
         configs.some((config) => getVolumeNames(getSlotTask(view, config, slot), node).includes(copy.name)),
     );
   });

@@ -16,6 +16,6 @@ export function listUnsearchedPaths(view: View, service: Service): readonly stri
     .filter(({ kind, name }) => kind === "host-path" && !name.includes("{{") && !service.searchedPaths?.includes(name))
     .map(({ name }) => name);
   if (paths.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return [];
-  if ([...view.replicasOf(service.id)].some(({ nodeId }) => nodeId !== undefined)) return [];
+  if ([...view.replicasOf(service.id)].length > 0) return [];
   return [...view.nodes()].filter(({ id }) => view.volumeReport(id)?.hasHostPaths === true).length > 1 ? paths : [];
 }

@@ -56,7 +56,7 @@ export function pinsReplicas(view: View, service: Service): boolean {
   return (
     keepsVolumes(getServingService(service).spec) ||
     [...view.replicasOf(service.id)].some(
-      ({ slot, nodeId }) => nodeId && listHoldingMounts(view, service, slot, nodeId).length > 0,
+      ({ slot, nodeId }) => listHoldingMounts(view, service, slot, nodeId).length > 0,
     )
   );
 }
@@ -64,7 +64,7 @@ export function pinsReplicas(view: View, service: Service): boolean {
 export function hasAnonymousData(view: View, row: Service): boolean {
   const service = getServingService(row);
   return [...view.replicasOf(service.id)].some(({ mounts, nodeId }) =>
-    mounts.some((mount) => mount.kind === "anonymous" && nodeId && holdsReplica(view, service, mount, nodeId)),
+    mounts.some((mount) => mount.kind === "anonymous" && holdsReplica(view, service, mount, nodeId)),
   );
 }
 

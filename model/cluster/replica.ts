@@ -26,6 +26,12 @@ export interface StoredReplica {
   readonly switch?: DataSwitch;
 }
 
+export type PlacedReplica = StoredReplica & { readonly nodeId: NodeId };
+
+export function isPlaced(replica: StoredReplica): replica is PlacedReplica {
+  return replica.nodeId !== undefined;
+}
+
 interface ReleasedVolume extends DataMount {
   readonly releasedAt: Instant;
 }

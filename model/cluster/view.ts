@@ -19,7 +19,7 @@ import type { Alert } from "./alert.ts";
 import type { AuditBatch } from "./audit.ts";
 import type { Cluster } from "./cluster.ts";
 import type { IdempotencyRecord } from "./idempotency.ts";
-import type { StoredReplica } from "./replica.ts";
+import type { PlacedReplica, StoredReplica } from "./replica.ts";
 import type { Volume, VolumeReport } from "./volume.ts";
 
 /** The replicated tables, by name. Every stored object has `id` and `meta`. */
@@ -93,7 +93,7 @@ export interface View extends StackView {
   supersededVolumes(): Iterable<Volume>;
   volumeReport(id: NodeId): VolumeReport | undefined;
   replica(serviceId: ServiceId, slot: number): StoredReplica | undefined;
-  replicasOf(serviceId: ServiceId): Iterable<StoredReplica>;
+  replicasOf(serviceId: ServiceId): Iterable<PlacedReplica>;
   /** The replicas with anonymous volumes that will expire. */
   releasedReplicas(): Iterable<StoredReplica>;
   switches(): readonly DataSwitch[];

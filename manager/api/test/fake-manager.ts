@@ -5,7 +5,7 @@ import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
 import { isUnfinished } from "../../../model/backup/run.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
-import { replicaId } from "../../../model/cluster/replica.ts";
+import { isPlaced, replicaId } from "../../../model/cluster/replica.ts";
 import type { PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
 import { ingressId } from "../../../model/http/ingress.ts";
@@ -122,7 +122,7 @@ export class FakeManager implements ManagerBackend {
       supersededVolumes: () => [...this.tables.volume.values()].filter((row) => !mayBeMounted(row)),
       volumeReport: (id) => this.tables.volumeReport.get(id),
       replica: (id, slot) => this.tables.replica.get(replicaId(id, slot)),
-      replicasOf: (id) => [...this.tables.replica.values()].filter(({ serviceId }) => serviceId === id),
+      replicasOf: (id) => [...this.tables.replica.values()].filter(isPlaced).filter((row) => row.serviceId === id),
       switches: () => [...this.tables.replica.values()].flatMap((replica) => replica.switch ?? []),
       releasedReplicas: () => [...this.tables.replica.values()].filter(({ released }) => released.length > 0),
       volumeUsers: () => [],

@@ -69,7 +69,7 @@ export function listAnonymousData(view: View, service: ConfiguredService): reado
   if (row === undefined) return [];
   return [...view.replicasOf(service.id)]
     .filter(({ mounts }) => mounts.some(({ kind }) => kind === "anonymous"))
-    .flatMap(({ slot, nodeId }) => (nodeId === undefined ? [] : listHoldingMounts(view, row, slot, nodeId)))
+    .flatMap(({ slot, nodeId }) => listHoldingMounts(view, row, slot, nodeId))
     .filter(({ kind }) => kind === "anonymous");
 }
 

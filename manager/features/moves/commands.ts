@@ -209,8 +209,9 @@ function advanceMove(draft: Draft, { id, moveId, step }: CommandOf<"advanceMove"
   const move = findMove(draft, id);
   if (step.kind === "retry") return retryReturn(draft, service, moveId, context);
   if (service === undefined || move?.id !== moveId || (step.kind === "confirm" && isMoveActive(move))) {
-    if (step.kind === "fail") return done;
-    throw precondition("the move is no longer in progress");
+    if (step.kind !== "fail") throw precondition("the move is no longer in progress");
+    if (service === undefined) endSwitch(draft, moveId);
+    return done;
   }
   if (step.kind === "fail") failMove(draft, service, move, step.error, context);
   else if (step.kind === "confirm") endSwitch(draft, moveId);

@@ -170,7 +170,6 @@ function listAnonymousVolumeObstacles({ id, spec: earlier }: Service, kept: View
   const service = getRequestedService(row);
   const { Name: name, TaskTemplate } = service.spec;
   return [...current.replicasOf(row.id)].flatMap(({ slot, nodeId, mounts, released }) => {
-    if (nodeId === undefined) return [];
     const tasks = [...kept.tasksOfService(id)].filter((task) => task.slot === slot && isReplica(task));
     if (tasks.some((task) => isRunning(current.task(task.id))) || !tasks.some(isRunning)) return [];
     const lost = [...mounts, ...released]
@@ -186,7 +185,7 @@ function listAnonymousVolumeObstacles({ id, spec: earlier }: Service, kept: View
 
 function getReplicaNodes(view: View, service: Service | undefined): ReadonlyMap<number, NodeId> {
   const replicas = service === undefined ? [] : [...view.replicasOf(service.id)];
-  return new Map(replicas.flatMap(({ slot, nodeId }) => (nodeId === undefined ? [] : [[slot, nodeId] as const])));
+  return new Map(replicas.map(({ slot, nodeId }) => [slot, nodeId]));
 }
 
 function listServices(view: View): readonly Service[] {
