@@ -21,8 +21,8 @@ const servers = [manager, worker];
 const polling = { timeout: emulationTimeoutMs, interval: 3_000 };
 const timeoutMs = 2 * emulationTimeoutMs;
 
-/** Declares the tests of a swarm of two virtual machines. Each test builds on the previous test. */
-export function testTwoServers(suite: Distribution["suite"], kernel: RegExp): void {
+/** Boots both virtual machines for the tests of a file. Their /root has the demo images that match `imageNames`. */
+function useServers(suite: Distribution["suite"], imageNames: RegExp): void {
   let directory: string | undefined;
 
   beforeAll(async () => {
@@ -34,7 +34,7 @@ export function testTwoServers(suite: Distribution["suite"], kernel: RegExp): vo
       files: [
         `${repositoryRoot}/deploy/examples/counter/compose.yml`,
         `${import.meta.dirname}/encrypted.yml`,
-        ...images.map(({ path }) => path),
+        ...images.filter(({ name }) => imageNames.test(name)).map(({ path }) => path),
       ],
     });
     await network.create();
@@ -52,16 +52,30 @@ export function testTwoServers(suite: Distribution["suite"], kernel: RegExp): vo
     await network.remove();
     if (directory !== undefined) await rm(directory, { recursive: true, force: true });
   });
+}
 
-  const step = (title: string, body: () => Promise<void>): void => test(title, body, timeoutMs);
+function step(title: string, body: () => Promise<void>): void {
+  test(title, body, timeoutMs);
+}
+
+/** Declares the tests of a swarm of two virtual machines. Each test builds on the previous test. */
+export function testTwoServers(suite: Distribution["suite"], kernel: RegExp): void {
+  useServers(suite, /./);
   step("the package starts skeind at boot, with systemd and cgroup v2", () => checkHosts(kernel));
-  step("swarm init and swarm join create a swarm of two nodes", createSwarm);
+  step("swarm init and swarm join create a swarm of two nodes", () => createSwarm("--encrypt=false"));
   step("the example stack and a stack with an encrypted network start", deployStacks);
   step("tasks resolve service names, and reach virtual IPs on the other node", checkServiceDiscovery);
   step("the routing mesh preserves the client address", checkRoutingMesh);
   step("an encrypted overlay network sends no plaintext between the nodes", checkEncryption);
   step("the swarm, its networks and its volume recover when both nodes reboot", checkReboot);
   step("`swarm update --encrypt` encrypts the existing networks and the routing mesh", checkClusterEncryption);
+}
+
+/** Declares the tests of a swarm that is created without any option for encryption. The servers' addresses are public. */
+export function testDefaultEncryption(suite: Distribution["suite"]): void {
+  useServers(suite, /^busybox/);
+  step("a swarm that is joined manually over public addresses sends no plaintext", checkDefaultEncryption);
+  step("a node that reboots without a leader sends no plaintext", checkRebootWithoutLeader);
 }
 
 async function checkHosts(kernel: RegExp): Promise<void> {
@@ -74,17 +88,23 @@ async function checkHosts(kernel: RegExp): Promise<void> {
   console.log(await manager.sh("uname -r; nft --version; dockerd --version"));
 }
 
-async function createSwarm(): Promise<void> {
+async function createSwarm(flags: string): Promise<void> {
   // Use a long heartbeat period, because a virtual machine's clock runs slower when the machine is busy. With a short
   // period, the heartbeats of a busy machine would appear to be late.
-  const init = await manager.sh(`skein swarm init --advertise-addr ${manager.address} --dispatcher-heartbeat 10m`);
+  const init = await manager.sh(
+    `skein swarm init --advertise-addr ${manager.address} --dispatcher-heartbeat 10m ${flags}`,
+  );
   const token = /SWMTKN-\S+/.exec(init)?.[0];
   await worker.sh(`skein swarm join --token ${token} ${manager.address}:2377`);
   await expect.poll(() => list("node", "{{.Hostname}} {{.Status}}"), polling).toEqual(["m1 Ready", "w2 Ready"]);
 }
 
-async function deployStacks(): Promise<void> {
+async function loadImages(): Promise<void> {
   await Promise.all(servers.map((server) => server.sh("for file in /root/*.tar; do docker load -q -i $file; done")));
+}
+
+async function deployStacks(): Promise<void> {
+  await loadImages();
   await manager.sh("skein stack deploy --detach --resolve-image never -c /root/compose.yml counter");
   await manager.sh("skein stack deploy --detach --resolve-image never -c /root/encrypted.yml vault");
   await waitForTasks();
@@ -134,9 +154,51 @@ function checkEncryption(): Promise<void> {
 async function checkClusterEncryption(): Promise<void> {
   // Emulated nodes may need longer than the command waits.
   await expect.poll(() => manager.sh("skein swarm update --encrypt || true"), polling).toContain("are encrypted");
-  await withCapture(async (captured) => {
+  await expectOnlyCiphertext(async () => {
     expect(await exec("vault_client", "wget -qO- http://plain-server/public")).toBe("PUBLIC");
     await checkRoutingMesh();
+  });
+}
+
+async function checkDefaultEncryption(): Promise<void> {
+  await loadImages();
+  await expectOnlyCiphertext(async () => {
+    await createSwarm("");
+    await manager.docker("network", "create", "--driver", "overlay", "app");
+    const create = (name: string, host: Server, ...rest: readonly string[]): Promise<string> => {
+      const flags = ["--name", name, "--network", "app", "--constraint", `node.hostname==${host.hostname}`];
+      return manager.docker("service", "create", "--detach", "--no-resolve-image", "--init", ...flags, ...rest);
+    };
+    await create("server", worker, "-p", "8080:80", "busybox", "sh", "-c", "echo PUBLIC >index.html; exec httpd -f");
+    await create("client", manager, "busybox", "sleep", "1000000");
+    await waitForBothPaths();
+  });
+  // Only the kernel's implementation creates a link of this type. The link of wireguard-go has the type tun.
+  for (const server of servers) expect(await server.sh("ip -oneline link show type wireguard")).toContain("UP");
+}
+
+async function checkRebootWithoutLeader(): Promise<void> {
+  await manager.sh("systemctl stop skeind");
+  await expectOnlyCiphertext(async () => {
+    await worker.reboot();
+    await waitForBothPaths();
+  });
+}
+
+/** Waits until the worker's task responds over the overlay network, and over the routing mesh. */
+async function waitForBothPaths(): Promise<void> {
+  await expect.poll(() => fetchPage(manager), polling).toContain("PUBLIC");
+  const address = await worker.sh(
+    "docker inspect -f '{{.NetworkSettings.Networks.app.IPAddress}}' $(docker ps --quiet --filter name=server)",
+  );
+  const request = `docker exec $(docker ps --quiet --filter name=client) wget -qO- http://${address}/`;
+  await expect.poll(() => manager.sh(request), polling).toBe("PUBLIC");
+}
+
+function expectOnlyCiphertext(work: () => Promise<void>): Promise<void> {
+  return withCapture(async (captured) => {
+    await work();
+    // This packet proves that the capture ran until the end, and that it can detect plaintext.
     await manager.sh(`bash -c 'echo last-packet >/dev/udp/${worker.address}/9'`);
     const packets = await captured("last-packet");
     expect(packets).toContain(`${manager.address}.4790`);
