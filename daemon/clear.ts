@@ -1,6 +1,7 @@
 import { rmSync } from "node:fs";
 import { getErrorMessage } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
+import { getMemoryKeys } from "../node/autolock/wireguard-keys.ts";
 import type { Logger } from "../node/log.ts";
 import { getStatePaths } from "../node/state/identity.ts";
 import { getMemoryDirectory } from "../node/state/memory-directory.ts";
@@ -25,7 +26,7 @@ export async function clearHost({ stateDir, pluginDir, engineSocket, socket }: S
   };
   const options = {
     stateDir: getStatePaths(stateDir).network,
-    previousKeyDir: getMemoryDirectory(stateDir, "wireguard"),
+    memoryKeys: getMemoryKeys(stateDir),
     pluginDir,
     log: warn,
   };

@@ -8,11 +8,11 @@ import type { NodeDescription } from "../model/node/node.ts";
 import { formatHostUrl, getExtraSocketPaths } from "../node/api/hosts.ts";
 import { createLocalAuthenticator } from "../node/api/local-authenticator.ts";
 import { buildRemoteApiLabel } from "../node/api/remote-label.ts";
+import { getMemoryKeys } from "../node/autolock/wireguard-keys.ts";
 import { checkHost } from "../node/host/check.ts";
 import { listListeningPorts } from "../node/host/listening-ports.ts";
 import type { Logger } from "../node/log.ts";
 import { getStatePaths, type PublicIdentity, readIdentity } from "../node/state/identity.ts";
-import { getMemoryDirectory } from "../node/state/memory-directory.ts";
 import { SwarmNode } from "../node/swarm/local-node.ts";
 import { listInterfaces } from "../overlay-net/io/kernel/interfaces.ts";
 import { getReadOnlySocketPath, readOnlyCaller } from "../worker/docker-socket.ts";
@@ -58,7 +58,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   if (!isInSwarm) await hostCheck;
   const dataplane = new ReplaceableDataPlane({
     stateDir: getStatePaths(stateDir).network,
-    previousKeyDir: getMemoryDirectory(stateDir, "wireguard"),
+    memoryKeys: getMemoryKeys(stateDir),
     pluginDir,
     engineSocket,
     log: warn,

@@ -51,13 +51,13 @@ import { Underlay } from "./mtu/underlay.ts";
 import { Sandboxes } from "./nft/sandboxes.ts";
 import { Overlays } from "./overlay/overlays.ts";
 import { SubnetRoutes } from "./overlay/subnet-routes.ts";
-import { Encryption } from "./wireguard/encryption.ts";
+import { Encryption, type MemoryKeys } from "./wireguard/encryption.ts";
 
 export interface DataPlaneOptions {
   /** The directory that holds the network records, the endpoint records and the network namespace mounts. */
   readonly stateDir: string;
-  /** The directory in which the previous version keeps its WireGuard keys. */
-  readonly previousKeyDir?: string;
+  /** The alternative to storing the WireGuard keys in `stateDir`. */
+  readonly memoryKeys?: MemoryKeys;
   /** The engine's plugin directory, usually "/run/docker/plugins". */
   readonly pluginDir: string;
   /** The Docker Engine socket. It is used to recover endpoints. teardown() also uses it to remove Skein's networks. */
@@ -168,7 +168,7 @@ class KernelDataPlane implements DataPlane {
       host: this.#host,
       directory: `${options.stateDir}/wireguard`,
       keyDir: `${options.stateDir}/keys`,
-      previousKeyDir: options.previousKeyDir,
+      memoryKeys: options.memoryKeys,
       log: options.log,
       isAttached: () => this.#store.hasEncryptedAttachments,
     });

@@ -14,14 +14,21 @@ import {
   createKeyPair,
   createPresharedKeyDeriver,
   type KeyPair,
+  moveKeys,
   persistSecret,
   readKeyPair,
 } from "./keys.ts";
 import { PhaseReport } from "./phase-report.ts";
 
+export interface MemoryKeys {
+  /** A directory on a tmpfs. The previous version keeps its keys there too. */
+  readonly directory: string;
+  /** Returns whether the keys must stay off the disk. */
+  isRequired(): boolean;
+}
+
 export interface EncryptionOptions extends DeviceOptions {
-  /** The directory in which the previous version keeps its keys. */
-  readonly previousKeyDir?: string | undefined;
+  readonly memoryKeys?: MemoryKeys | undefined;
   readonly log: (message: string, error?: unknown) => void;
   /**
    * Returns whether any container is attached to an encrypted network, even if that network has been removed from the
@@ -54,6 +61,7 @@ export class Encryption {
   readonly #device: WireguardDevice;
   readonly #queue = new SerialQueue();
   #key: KeyPair | undefined;
+  #keyDir: string | undefined;
   #desired: DesiredDataPlane | undefined;
   /** The inputs of the last device configuration. */
   #inputs: string | undefined;
@@ -65,8 +73,7 @@ export class Encryption {
   constructor(options: EncryptionOptions) {
     this.#options = options;
     this.#device = new WireguardDevice(options);
-    if (options.previousKeyDir !== undefined) adoptKeys(options.previousKeyDir, options.keyDir);
-    this.#key = readKeyPair(options.keyDir);
+    this.#key = readKeyPair(this.#placeKeys());
   }
 
   /** Returns the encryption status that the node reports to the managers. */
@@ -95,6 +102,7 @@ export class Encryption {
   /** Returns whether apply() has work to do even though the assignments are unchanged. Call this regularly. */
   isDue(): boolean {
     if (this.#desired === undefined) return false;
+    if (this.#key !== undefined && this.#selectKeyDir() !== this.#keyDir) this.#inputs = undefined;
     const failure = this.#failure;
     const shouldRetry =
       failure && (failure.count < maxFailures || performance.now() - failure.at >= retryIntervalAfterMaxFailuresMs);
@@ -112,9 +120,11 @@ export class Encryption {
 
   async remove(): Promise<void> {
     await this.#queue.run(() => this.#device.remove());
-    const { keyDir, previousKeyDir = keyDir } = this.#options;
-    for (const directory of [previousKeyDir, keyDir]) rmSync(directory, { recursive: true, force: true });
+    const { keyDir, memoryKeys } = this.#options;
+    for (const directory of [memoryKeys?.directory ?? keyDir, keyDir])
+      rmSync(directory, { recursive: true, force: true });
     this.#key = undefined;
+    this.#keyDir = undefined;
     this.#inputs = undefined;
     this.#failure = undefined;
     this.#rotationEligibleAt = undefined;
@@ -125,6 +135,23 @@ export class Encryption {
   /** Releases this process's resources. The device stays in place, so traffic keeps flowing. */
   close(): Promise<void> {
     return this.#queue.run(() => this.#device.close());
+  }
+
+  #selectKeyDir(): string {
+    const { keyDir, memoryKeys } = this.#options;
+    return memoryKeys?.isRequired() ? memoryKeys.directory : keyDir;
+  }
+
+  /** Returns the directory of the keys, after moving them there if necessary. */
+  #placeKeys(): string {
+    const { keyDir, memoryKeys } = this.#options;
+    const selected = this.#selectKeyDir();
+    if (memoryKeys !== undefined && selected !== this.#keyDir) {
+      if (selected === keyDir) adoptKeys(memoryKeys.directory, keyDir);
+      else moveKeys(keyDir, selected);
+    }
+    this.#keyDir = selected;
+    return selected;
   }
 
   /** A response proves that packets pass in both directions. */
@@ -155,10 +182,11 @@ export class Encryption {
     const { port, generation, translatedTo } = settings;
     let key = this.#key;
     try {
-      if (key === undefined || shouldRotate) key = createKeyPair(this.#options.keyDir, generation);
+      const keyDir = this.#placeKeys();
+      if (key === undefined || shouldRotate) key = createKeyPair(keyDir, generation);
       const missingPrerequisite = findMissingPrerequisite();
       if (missingPrerequisite !== undefined) throw new Error(missingPrerequisite);
-      const secret = persistSecret(this.#options.keyDir, settings.secret);
+      const secret = persistSecret(keyDir, settings.secret);
       const peerConfigs =
         secret === undefined
           ? []

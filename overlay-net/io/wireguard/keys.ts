@@ -1,5 +1,5 @@
 import { createPrivateKey, createPublicKey, diffieHellman, hkdfSync, randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 
 /** A node's X25519 keys in base64. */
 export interface KeyPair {
@@ -7,6 +7,8 @@ export interface KeyPair {
   readonly publicKey: string;
   readonly generation: number;
 }
+
+const keyFiles = ["key.json", "secret"] as const;
 
 /** The DER prefix that precedes the 32 key bytes. */
 const derPrefix = { pkcs8: "302e020100300506032b656e04220420", spki: "302a300506032b656e032100" } as const;
@@ -44,9 +46,18 @@ export function persistSecret(directory: string, assigned: string): string | und
   return assigned;
 }
 
+/** Replaces the keys in `to`, and leaves `from` as an empty directory. */
+export function moveKeys(from: string, to: string): void {
+  mkdirSync(from, { recursive: true, mode: 0o700 });
+  for (const name of keyFiles) {
+    if (existsSync(`${from}/${name}`)) store(to, name, readFileSync(`${from}/${name}`, "utf8"));
+    rmSync(`${from}/${name}`, { force: true });
+  }
+}
+
 /** Copies the keys, unless `to` has its own. A new key would interrupt the traffic until a leader has distributed it. */
 export function adoptKeys(from: string, to: string): void {
-  for (const name of ["key.json", "secret"]) {
+  for (const name of keyFiles) {
     if (existsSync(`${from}/${name}`) && !existsSync(`${to}/${name}`))
       store(to, name, readFileSync(`${from}/${name}`, "utf8"));
   }

@@ -111,6 +111,23 @@ test("encrypts a cluster that is joined manually over public addresses", async (
   });
 });
 
+test("autolock takes a manager's WireGuard key off its disk, and traffic resumes after a reboot and the unlock", async () => {
+  const listKeys = (): Promise<string> => onHost("m1", `ls ${lab.host("m1").stateDirectory}/skein/network/keys`);
+  await on("m1", "swarm update --autolock=true");
+  const unlockKey = await on("m1", "swarm unlock-key -q");
+  await expect.poll(listKeys, polling).toBe("");
+  await lab.kill("m1");
+  await expectEncrypted(async () => {
+    await lab.start("m1");
+    await onHost("m1", "ip address replace 203.0.113.1/24 dev eth0");
+    await onHost("m1", `echo ${unlockKey} | docker -H ${lab.endpoint("m1")} swarm unlock`);
+    await fetchBothWays();
+  });
+  expect(await listKeys()).toBe("");
+  await on("m1", "swarm update --autolock=false");
+  await expect.poll(listKeys, polling).toBe("key.json\nsecret");
+});
+
 test("a node that reboots without a leader still encrypts", async () => {
   const requests = await listRequests();
   await lab.killAgent("m1");
