@@ -30,3 +30,16 @@ test("warns admins one week before a long-lived grant expires", () => {
   expect(commands(84)).toEqual(["skein access grant ci --role deploy --stack shop --expires 90d --token"]);
   expect(commands(84, new VisibleView({ name: "visitor", role: "view" }, manager.view()))).toEqual([]);
 });
+
+test("warns admins about a stored grant with which a pull request can change production", () => {
+  const manager = new FakeManager();
+  const { meta } = sample.cluster();
+  const claims = { repository: "acme/shop", event_name: "pull_request" };
+  const oidc = { issuer: "https://token.actions.githubusercontent.com", isPipeline: true, claims };
+  for (const [name, stack] of Object.entries({ ci: "shop", previews: "shop--*" }))
+    manager.put("grant", { id: name, name, meta, role: "deploy", stacks: [stack], credential: { kind: "oidc" }, oidc });
+  expect(findProblems(manager.view(), meta.createdAt)).toMatchObject([
+    { title: expect.stringContaining("the grant ci"), cause: expect.stringContaining("--stack 'STACK--*'") },
+  ]);
+  expect(findProblems(new VisibleView({ name: "visitor", role: "view" }, manager.view()), meta.createdAt)).toEqual([]);
+});

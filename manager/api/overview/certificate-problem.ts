@@ -3,17 +3,18 @@ import type { Instant } from "../../../base/clock.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
 import { formatClaims } from "../../../model/cluster/oidc.ts";
+import { findUnreviewedCode } from "../../../model/cluster/unreviewed-code.ts";
 import type { View } from "../../../model/cluster/view.ts";
 
 const dayMs = 24 * 3_600_000;
 const rootExpiryWarningMs = 30 * dayMs;
 const grantExpiryWarningMs = 7 * dayMs;
 
-/** Reports credentials that an operator must renew soon. Node certificates are renewed automatically. */
+/** Reports credentials that an operator must renew or replace. Node certificates are renewed automatically. */
 export function findCertificateProblems(view: View, now: Instant): readonly Problem[] {
   return [
     ...checkRootExpiry(view.cluster()?.rootCa.certificate ?? "", now),
-    ...[...view.grants()].flatMap((grant) => checkGrantExpiry(grant, now)),
+    ...[...view.grants()].flatMap((grant) => [...checkGrantExpiry(grant, now), ...checkGrantClaims(grant, now)]),
   ];
 }
 
@@ -61,6 +62,24 @@ function checkGrantExpiry(
       cause: `the ${oidc ? "role" : isToken ? "token" : "certificate"} was granted for ${days} days`,
       since: expiresAt - grantExpiryWarningMs,
       command: `skein access grant ${name} ${flags.join(" ")} --expires ${days}d${isToken ? " --token" : ""}`,
+    },
+  ];
+}
+
+/** The managers reject such a grant, but keep one that an earlier release has stored, so that its pipeline still deploys. */
+function checkGrantClaims(grant: Grant, now: Instant): readonly Problem[] {
+  const { id, name, meta, expiresAt = Number.POSITIVE_INFINITY } = grant;
+  const problem = now < expiresAt ? findUnreviewedCode(grant) : undefined;
+  if (problem === undefined) return [];
+  return [
+    {
+      id: `access-claims/${id}`,
+      level: "warning",
+      about: { kind: "swarm", id: "", name: "access" },
+      title: `Unreviewed code can change production with the grant ${name}`,
+      cause: `${problem.code} can use the grant: run \`skein access grant\` again, and ${problem.fix}`,
+      since: meta.createdAt,
+      command: "skein access ls",
     },
   ];
 }

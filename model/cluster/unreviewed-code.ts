@@ -1,0 +1,43 @@
+import { isPreviewScope } from "../../base/preview.ts";
+import type { Grant } from "./access.ts";
+import { type ClaimRule, isGithubIssuer } from "./oidc.ts";
+
+interface UnreviewedCode {
+  readonly code: string;
+  readonly fix: string;
+}
+
+/** These claims can select reviewed code on their own, and only the repository's settings show whether they do. */
+const protectedClaim = /^(?:sub|ref_protected|environment)$/;
+const branchClaim = /^(?:ref|ref_path|workflow_ref)$/;
+
+/** Returns the code that has not been merged, and that can change more than previews with this grant. */
+export function findUnreviewedCode({
+  role,
+  stacks,
+  oidc,
+}: Pick<Grant, "role" | "stacks" | "oidc">): UnreviewedCode | undefined {
+  if (oidc?.isPipeline !== true || role === "view" || stacks?.every(isPreviewScope)) return undefined;
+  return checkClaims(oidc);
+}
+
+function checkClaims(rule: ClaimRule): UnreviewedCode | undefined {
+  const { sub = "", ref, event_name: event, pipeline_source: source } = rule.claims;
+  const names = Object.keys(rule.claims);
+  if (event?.startsWith("pull_request") || source === "merge_request_event" || sub.endsWith(":pull_request"))
+    return { code: "every pull request", fix: "limit it to previews with --stack 'STACK--*'" };
+  if (names.some((claim) => protectedClaim.test(claim))) return undefined;
+  // A pull request can create neither a tag nor a release.
+  if (rule.claims["ref_type"] === "tag" || event === "release") return undefined;
+  if (!names.some((claim) => branchClaim.test(claim)))
+    return {
+      code: "pipelines of every branch",
+      fix: "add the claim ref=refs/heads/main (GitHub) or ref_path=refs/heads/main (GitLab), or a protected environment=NAME",
+    };
+  if (isGithubIssuer(rule.issuer))
+    return event === undefined
+      ? { code: "workflows that pull requests trigger", fix: "add the claim event_name=push" }
+      : undefined;
+  const mayBeTag = ref !== undefined && !ref.startsWith("refs/") && !names.includes("ref_type");
+  return mayBeTag ? { code: `a tag named ${ref}`, fix: `use the claim ref_path=refs/heads/${ref}` } : undefined;
+}
