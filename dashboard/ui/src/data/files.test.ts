@@ -1,12 +1,12 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { downloadPath, readPath } from "./files.ts";
+import { downloadPath, listSecretPaths, readPath } from "./files.ts";
 
 afterEach(() => vi.unstubAllGlobals());
 
 const getTarget = (path: string) => ({
   container: "c1",
   path,
-  secretPaths: ["/run/secrets/key"],
+  secretPaths: Promise.resolve(["/run/secrets/key"]),
   signal: new AbortController().signal,
 });
 
@@ -21,5 +21,18 @@ test.each([
   const headers = { "x-docker-container-path-stat": btoa(JSON.stringify({ mode: 0o444, size: 1, linkTarget })) };
   vi.stubGlobal("localStorage", { getItem: () => null });
   vi.stubGlobal("fetch", async () => new Response(null, { headers }));
-  await expect(readPath(getTarget(path))).rejects.toThrow("is a secret");
+  await expect(readPath(getTarget(path))).rejects.toThrow("can contain a secret");
+});
+
+test("treats a templated or unreadable config as a secret, if the task has a secret", async () => {
+  const specs: Record<string, object> = { plain: {}, template: { Templating: { Name: "golang" } } };
+  vi.stubGlobal("localStorage", { getItem: () => null });
+  vi.stubGlobal("fetch", async (url: string) => {
+    const Spec = specs[url.split("/").at(-1) ?? ""];
+    return Response.json({ Spec }, { status: Spec === undefined ? 404 : 200 });
+  });
+  const Configs = ["plain", "template", "removed"].map((Name) => ({ ConfigID: Name, File: { Name } }));
+  const Secrets = [{ File: { Name: "key" } }];
+  expect(await listSecretPaths({ Configs, Secrets })).toEqual(["/run/secrets/key", "/template", "/removed"]);
+  expect(await listSecretPaths({ Configs })).toEqual([]);
 });

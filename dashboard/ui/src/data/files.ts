@@ -1,4 +1,7 @@
 import { createTarDecoder, type ParsedTarEntry } from "modern-tar";
+import type { Task } from "../../../../model/api/responses.ts";
+import { getContainerPath } from "../../../../model/service/container-file.ts";
+import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import { callApi } from "./api.ts";
 import { getAuthHeaders } from "./session.ts";
 
@@ -8,7 +11,7 @@ export interface ContainerPath {
   readonly container: string;
   readonly path: string;
   /** The paths of the container's secrets, which are neither shown nor downloaded. */
-  readonly secretPaths: readonly string[];
+  readonly secretPaths: Promise<readonly string[]>;
   readonly signal: AbortSignal;
 }
 
@@ -36,6 +39,23 @@ const maxDownloadBytes = 512 * 2 ** 20;
 const maxListingBytes = 64 * 2 ** 20;
 const maxEntries = 2_000;
 
+/** Returns the paths of the task's secrets, and of the configs whose template can insert one of those secrets. */
+export async function listSecretPaths({
+  Secrets = [],
+  Configs = [],
+}: Task["Spec"]["ContainerSpec"]): Promise<readonly string[]> {
+  if (Secrets.length === 0) return [];
+  const templatePaths = Configs.map(async ({ ConfigID, File }) => {
+    // A config that was removed, or that the user cannot read, may be a template.
+    const isTemplate = await callApi<{ Spec: SecretOrConfigSpec }>(`/configs/${ConfigID}`).then(
+      ({ Spec }) => Spec.Templating !== undefined,
+      () => true,
+    );
+    return isTemplate && File !== undefined ? [getContainerPath("config", File)] : [];
+  });
+  return [...Secrets.map(({ File }) => getContainerPath("secret", File)), ...(await Promise.all(templatePaths)).flat()];
+}
+
 /** Returns a directory's entries, or the beginning of a text file. */
 export async function readPath(requested: ContainerPath): Promise<PathContent> {
   const requestedPathStat = await statPath(requested);
@@ -43,7 +63,8 @@ export async function readPath(requested: ContainerPath): Promise<PathContent> {
   const target = { ...requested, path };
   const { mode, size } = requestedPathStat.linkTarget ? await statPath(target) : requestedPathStat;
   // The highest bit of a Go file mode marks a directory.
-  if (mode < 2 ** 31 && hasSecret(target)) throw new Error("This file is a secret. Its content is not displayed.");
+  if (mode < 2 ** 31 && (await hasSecret(target)))
+    throw new Error("This file can contain a secret. Its content is not displayed.");
   if (mode < 2 ** 31) return { kind: "file", path, size, text: await readTextPreview(target) };
   const { entries, isComplete } = await listWithExec(target).catch(() => listWithArchive(target));
   return {
@@ -56,7 +77,7 @@ export async function readPath(requested: ContainerPath): Promise<PathContent> {
 
 /** Downloads a file unchanged, or a directory as a tar archive. */
 export async function downloadPath(target: ContainerPath, kind: PathContent["kind"]): Promise<Blob> {
-  if (hasSecret(target)) throw new Error("This directory contains secrets. Download its other files separately.");
+  if (await hasSecret(target)) throw new Error("This directory contains secrets. Download its other files separately.");
   const content = await readAtMost(
     kind === "file" ? streamFile(target) : iterateStream(await fetchArchive(target)),
     maxDownloadBytes + 1,
@@ -67,12 +88,12 @@ export async function downloadPath(target: ContainerPath, kind: PathContent["kin
 }
 
 /** Whether the path is a secret, or a directory with a secret. In most images, /var/run is a link to /run. */
-function hasSecret({ path, secretPaths }: ContainerPath): boolean {
+async function hasSecret({ path, secretPaths }: ContainerPath): Promise<boolean> {
   const normalize = (text: string): string =>
     new URL(`file:///${text.split("/").map(encodeURIComponent).join("/")}/`).pathname
       .replace(/\/+/g, "/")
       .replace(/^\/var\/run\//, "/run/");
-  return secretPaths.some((secret) => normalize(secret).startsWith(normalize(path)));
+  return (await secretPaths).some((secret) => normalize(secret).startsWith(normalize(path)));
 }
 
 async function statPath(

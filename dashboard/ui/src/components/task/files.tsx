@@ -1,12 +1,12 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { Link, useLocation, useSearch } from "wouter";
 import type { Task } from "../../../../../model/api/responses.ts";
-import { getContainerPath } from "../../../../../model/service/container-file.ts";
 import { downloadFile } from "../../data/download.ts";
 import {
   downloadPath,
   type Entry,
   getBaseName,
+  listSecretPaths,
   maxPreviewBytes,
   type PathContent,
   readPath,
@@ -18,10 +18,6 @@ import "./files.css";
 interface Source {
   readonly container: string;
   readonly spec: Task["Spec"]["ContainerSpec"];
-}
-
-function listSecretPaths({ Secrets = [] }: Source["spec"]): readonly string[] {
-  return Secrets.map(({ File }) => getContainerPath("secret", File));
 }
 
 /** A file browser for a container, with downloads. The path is stored in the URL. */
