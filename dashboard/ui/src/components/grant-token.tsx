@@ -1,8 +1,9 @@
 import { type ReactNode, useState } from "react";
 import { toHex } from "../../../../base/bytes.ts";
-import type { Warnings } from "../../../../model/api/responses.ts";
+import type { Grant, Warnings, Whoami } from "../../../../model/api/responses.ts";
 import { accessRoles } from "../../../../model/cluster/access.ts";
 import { callApi } from "../data/api.ts";
+import { useFetch } from "../data/use-fetch.ts";
 import { ActionDialog } from "./action.tsx";
 import { quoteShellArgument } from "./format.ts";
 import { NumberField, SelectField, TextField } from "./ui/form.tsx";
@@ -20,6 +21,21 @@ interface GrantTokenProps {
 
 const nanosPerDay = 86_400e9;
 
+/** Throws if a token with this name would sign out the user, or everyone who signs in with a provider's claim. */
+async function rejectLockout(name: string): Promise<void> {
+  const [user, grants] = await Promise.all([
+    callApi<Whoami>("/skein/v1/access/whoami"),
+    callApi<readonly Grant[]>("/skein/v1/access"),
+  ]);
+  const existing = grants.find(({ Name }) => Name === name);
+  if (existing?.Credential === "oidc")
+    throw new Error(`The grant ${name} is for single sign-on, and a token would replace it. Choose another name.`);
+  if (existing !== undefined && user.Credential !== undefined && user.Name === name)
+    throw new Error(
+      `You are signed in as ${name}, and would lose your access. Choose another name, and revoke ${name} afterwards.`,
+    );
+}
+
 /** Generates the token in the browser. As with the CLI, managers receive only its digest. */
 export function GrantTokenDialog({ onGranted, onClose }: GrantTokenProps): ReactNode {
   const [name, setName] = useState("");
@@ -27,7 +43,9 @@ export function GrantTokenDialog({ onGranted, onClose }: GrantTokenProps): React
   const [stacksInput, setStacksInput] = useState("");
   const [days, setDays] = useState("90");
   const stacks = role === "admin" ? [] : stacksInput.split(/[\s,]+/).filter((stack) => stack !== "");
+  const replaced = useFetch<readonly Grant[]>("/skein/v1/access").data?.find(({ Name }) => Name === name);
   const grant = async (signal: AbortSignal): Promise<void> => {
+    await rejectLockout(name);
     const token = `skein_${toHex(crypto.getRandomValues(new Uint8Array(32)))}`;
     const Digest = toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(token))));
     const body = {
@@ -49,11 +67,18 @@ export function GrantTokenDialog({ onGranted, onClose }: GrantTokenProps): React
     <ActionDialog
       onClose={onClose}
       label="Grant access"
-      description="Creates a token for the dashboard and the API. Any existing grant with the same name is replaced."
+      description="Creates a token for the dashboard and the API."
       command={`skein access grant ${quoteShellArgument(name || "NAME")} ${flags.join(" ")} --token`}
       run={grant}
     >
-      <TextField label="Name" required placeholder="alice" value={name} set={setName} />
+      <TextField
+        label="Name"
+        required
+        placeholder="alice"
+        hint={replaced && `Replaces the ${replaced.Credential} of ${name}, who has the role ${replaced.Role}.`}
+        value={name}
+        set={setName}
+      />
       <SelectField label="Role" options={accessRoles} value={role} set={setRole} />
       {role !== "admin" && (
         <TextField
@@ -64,7 +89,13 @@ export function GrantTokenDialog({ onGranted, onClose }: GrantTokenProps): React
           set={setStacksInput}
         />
       )}
-      <NumberField label="Expires in (days)" min={1} placeholder="never" value={days} set={setDays} />
+      <NumberField
+        label="Expires in (days)"
+        min={1}
+        placeholder="after 90 days without use"
+        value={days}
+        set={setDays}
+      />
     </ActionDialog>
   );
 }

@@ -21,7 +21,7 @@ const roleDescriptions = {
   admin: "Can also manage nodes, access and cluster settings.",
 };
 
-/** Shows the user's own permissions. Admins also see all grants. */
+/** Shows the user's own permissions. Admins also see all grants and sessions. */
 export function AccessPage(): ReactNode {
   const { data: currentUser } = useFetch<Whoami>("/skein/v1/access/whoami");
   const [granted, setGranted] = useState<NewToken>();
@@ -78,10 +78,9 @@ function Grants({
 }): ReactNode {
   const [revoked, setRevoked] = useState("");
   const latest = useEvents().find(({ Type }) => Type === "grant");
-  const { data, error } = useFetch<readonly Grant[]>(
-    "/skein/v1/access",
-    `${latest?.timeNano} ${granted?.token} ${revoked}`,
-  );
+  const version = `${latest?.timeNano} ${granted?.token} ${revoked}`;
+  const { data, error } = useFetch<readonly Grant[]>("/skein/v1/access", version);
+  const { data: sessions = [] } = useFetch<readonly Grant[]>("/skein/v1/access?sessions=1", version);
   if (data === undefined) return <LoadingOrError error={error} />;
   const renderRow = (grant: Grant): ReactNode => (
     <tr key={grant.ID}>
@@ -111,7 +110,7 @@ function Grants({
       Create a token to let a teammate or a CI pipeline use the dashboard, the CLI and the API remotely.
     </EmptyState>
   );
-  return <Table columns={columns} rows={data} renderRow={renderRow} empty={empty} />;
+  return <Table columns={columns} rows={[...data, ...sessions]} renderRow={renderRow} empty={empty} />;
 }
 
 function Expiry({ grant: { Expired, ExpiresAt } }: { readonly grant: Grant }): ReactNode {

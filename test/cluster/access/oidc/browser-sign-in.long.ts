@@ -78,6 +78,29 @@ test("signs out every tab, and reports a sign-out that has failed", async () => 
   await first.getByLabel("Access token").waitFor();
 });
 
+test("lets an admin end one person's session, but not replace the own grant or a group's grant with a token", async () => {
+  const alice = await signInToDashboard("alice");
+  await alice.getByText("Signed in as developers:alice@example.com").waitFor();
+  const page = await open(`${swarm.origin}/access`);
+  await page.getByLabel("Access token").fill(await swarm.mustAdmin("access grant erin --role admin --token"));
+  await page.getByRole("button", { name: "Sign in", exact: true }).click();
+  const dialog = page.getByRole("dialog");
+  for (const [name, message] of Object.entries({
+    erin: "would lose your access",
+    developers: "is for single sign-on",
+  })) {
+    await page.getByRole("button", { name: "Grant access" }).click();
+    await dialog.getByLabel("Name").fill(name);
+    await dialog.getByRole("button", { name: "Grant access" }).click();
+    await dialog.getByText(message).waitFor();
+    await page.keyboard.press("Escape");
+  }
+  await page.getByRole("row", { name: "developers:alice" }).getByRole("button", { name: "Revoke" }).click();
+  await dialog.getByRole("button", { name: "Revoke" }).click();
+  await alice.getByLabel("Access token").waitFor();
+  expect(await swarm.mustAdmin("access ls --format {{.Name}}")).toContain("developers");
+});
+
 test("shows why a user has no access", async () => {
   const page = await signInToDashboard("bob");
   expect(await page.getByRole("alert").textContent()).toContain("no grant matches bob@example.com");
