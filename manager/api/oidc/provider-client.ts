@@ -14,6 +14,10 @@ const clockToleranceSeconds = 30;
 const metadataLifetimeMs = 600_000;
 /** Limits the requests that anonymous clients can cause by naming unknown keys, or while the issuer is down. */
 const refetchDelayMs = 1_000;
+/** OpenSSL's messages for a certificate that no trusted CA has signed. */
+const unknownCaPattern = /self-signed certificate|unable to (?:verify the first|get local issuer) certificate/;
+const privateCaHint =
+  ". For a private CA, set NODE_EXTRA_CA_CERTS in /etc/default/skeind on every manager, and restart skeind";
 /** Only public-key algorithms. With HMAC, anyone who has the client secret could forge a token. */
 const algorithms = [
   "RS256",
@@ -155,7 +159,8 @@ async function discover(issuer: string): Promise<openid.ServerMetadata> {
       [openid.customFetch]: fetchOutbound,
     })
     .catch((error: unknown) => {
-      throw providerError(`failed to read ${url.href}: ${describeError(error)}`);
+      const reason = describeError(error);
+      throw providerError(`failed to read ${url.href}: ${reason}${unknownCaPattern.test(reason) ? privateCaHint : ""}`);
     });
   const metadata = config.serverMetadata();
   if (metadata.issuer === issuer) return metadata;

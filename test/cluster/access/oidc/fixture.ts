@@ -82,7 +82,7 @@ export class SignInFixture {
     let browsing: Promise<unknown> | undefined;
     const print = (part: string): void => {
       output.stdout += part;
-      const link = /^ {2}(http:\S+)$/m.exec(part)?.[1];
+      const link = /^ {2}(https?:\S+)$/m.exec(part)?.[1];
       if (link === undefined) return;
       browsing = openLink?.(link);
       browsing?.catch(() => interruption.abort());

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { createServer as createHttpsServer, Server as HttpsServer, type ServerOptions } from "node:https";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { type CryptoKey, exportJWK, generateKeyPair, type JWTPayload, SignJWT } from "jose";
@@ -23,8 +24,8 @@ export class TestProvider {
   #key!: { readonly kid: string; readonly privateKey: CryptoKey };
   #provider!: Provider;
 
-  static async start(redirectUris: readonly string[]): Promise<TestProvider> {
-    const server = createServer().listen(0, "127.0.0.1");
+  static async start(redirectUris: readonly string[], tls?: ServerOptions): Promise<TestProvider> {
+    const server = (tls === undefined ? createServer() : createHttpsServer(tls)).listen(0, "127.0.0.1");
     await once(server, "listening");
     const provider = new TestProvider(server, redirectUris);
     await provider.rotateKey();
@@ -34,7 +35,7 @@ export class TestProvider {
   private constructor(server: Server, redirectUris: readonly string[]) {
     this.#server = server.on("request", (request, response) => void this.#serve(request, response));
     this.#redirectUris = redirectUris;
-    this.issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    this.issuer = `${server instanceof HttpsServer ? "https" : "http"}://127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
   /** Replaces the signing key, and withdraws the previous key. */

@@ -1,9 +1,14 @@
+import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import tls from "node:tls";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { realRandom } from "../../../../base/io/real.ts";
+import { createRoot, Issuer } from "../../../../manager/ca/io/certificate.ts";
 import { until } from "../../harness/cluster.ts";
 import { SignInFixture } from "./fixture.ts";
+import { clientSecret, TestProvider } from "./provider.ts";
 
 let swarm: SignInFixture;
 beforeAll(async () => {
@@ -26,6 +31,44 @@ test("reads the provider's metadata through the proxy of the managers", async ()
   for (const name of ["no_proxy", "NO_PROXY"]) vi.stubEnv(name, "");
   expect((await swarm.admin("access oidc --client-id skein --issuer https://id.invalid")).stderr).toContain("proxy");
   expect(tunnels).toEqual(["id.invalid:443"]);
+});
+
+test("signs in at a provider with a private CA, once the managers' host trusts that CA", async () => {
+  const root = createRoot(Date.now(), realRandom, "company-ca");
+  const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const subject = {
+    names: [],
+    addresses: ["127.0.0.1"],
+    publicKey: keys.publicKey.export({ type: "spki", format: "der" }),
+    validity: { notBefore: Date.now() - 60_000, notAfter: Date.now() + 3_600_000 },
+  };
+  const provider = await TestProvider.start([swarm.redirectUri], {
+    cert: new Issuer(root).signServer(subject, realRandom),
+    key: keys.privateKey.export({ type: "pkcs8", format: "pem" }),
+  });
+  const publicCas = tls.getCACertificates("default");
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    provider.stop();
+  });
+  const settings = { Issuer: provider.issuer, ClientID: "confidential", ClientSecret: clientSecret };
+  const setProvider = () => swarm.leader.request("POST", "/skein/v1/oidc", settings);
+  expect((await setProvider()).body.message).toContain("NODE_EXTRA_CA_CERTS");
+
+  vi.spyOn(tls, "getCACertificates").mockImplementation((store) => (store === "system" ? [root.certificate] : []));
+  expect((await setProvider()).status).toBe(200);
+  await swarm.mustAdmin("access grant developers --role view --claim groups=developers");
+  const openLink = async (link: string): Promise<unknown> => {
+    // The browser shares this process, so it trusts the CA only while the manager sends no request.
+    tls.setDefaultCACertificates([root.certificate]);
+    return fetch(await provider.authorize(link, "alice").finally(() => tls.setDefaultCACertificates(publicCas)));
+  };
+  expect(await swarm.logIn({ openLink })).toMatchObject({ exitCode: 0, stderr: "" });
+
+  await swarm.mustAdmin(`access grant pipeline --role view --issuer ${provider.issuer} --claim sub=job`);
+  const aud = await swarm.mustAdmin("access oidc --format {{.Audience}}");
+  const environment = { SKEIN_ID_TOKEN: await provider.sign({ sub: "job", aud }) };
+  expect((await swarm.logIn({ environment })).stdout).toContain("pipeline:job has the role view");
 });
 
 test("adds the node's public address to the certificate of the API", async () => {
