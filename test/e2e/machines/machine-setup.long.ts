@@ -129,14 +129,25 @@ test("encrypts a cluster whose nodes use public addresses", async () => {
   const line = "init --name public --subnet 203.0.113.0/24 root@m1 bob@w1";
   expect(await expectSuccess(line)).toContain("encrypted with WireGuard");
   expect(await lab.sh("client", "skein doctor")).toMatch(/encryption-port +ok/);
-  // The doctor sends traffic over the routing mesh.
-  const doctor = (): Promise<string> => lab.sh("client", "skein doctor");
-  const capture = await capturePackets("w1", doctor, {
+  await lab.loadImages(/^busybox/, ["m1", "w1"]);
+  const create = "skein service create --quiet --no-resolve-image --network app";
+  const server = "sh -c 'echo customer-data >index.html; exec httpd -f'";
+  await lab.sh("client", "skein network create --driver overlay app");
+  await lab.sh("client", `${create} --name web --constraint node.hostname==w1 --publish 8080:80 busybox ${server}`);
+  await lab.sh("client", `${create} --name caller --constraint node.hostname==m1 busybox sleep 100000`);
+  const fetchBothWays = async (): Promise<void> => {
+    for (const [host, command] of [
+      ["client", `curl -s -m 5 http://${lab.plan("m1").address}:8080/`],
+      ["m1", "docker exec $(docker ps --quiet --filter name=caller) wget -qO- http://web/"],
+    ] as const)
+      await expect.poll(() => lab.sh(host, command), { timeout: 60_000, interval: 1_000 }).toBe("customer-data");
+  };
+  const capture = await capturePackets("w1", fetchBothWays, {
     name,
     getAddress: (host) => lab.plan(host).address,
     runOnClient: (command) => lab.sh("client", `bash --norc -c '${command}'`),
   });
   expect(capture).toContain("203.0.113.2.4790");
-  expect(capture).not.toContain("vni 4095");
+  expect(capture).not.toMatch(/customer-data|\.4789:/);
   expect(await expectSuccess(line)).toMatch(/w1 .*none \(already a node\)/);
 });
