@@ -11,14 +11,18 @@ interface UnreviewedCode {
 const protectedClaim = /^(?:sub|ref_protected|environment)$/;
 const branchClaim = /^(?:ref|ref_path|workflow_ref)$/;
 
-/** Returns the code that has not been merged, and that can change more than previews with this grant. */
+/** Returns the code that has not been merged, and that can reach more than previews with this grant. */
 export function findUnreviewedCode({
   role,
   stacks,
+  privileged,
   oidc,
-}: Pick<Grant, "role" | "stacks" | "oidc">): UnreviewedCode | undefined {
-  if (oidc?.isPipeline !== true || role === "view" || stacks?.every(isPreviewScope)) return undefined;
-  return checkClaims(oidc);
+}: Pick<Grant, "role" | "stacks" | "privileged" | "oidc">): UnreviewedCode | undefined {
+  if (oidc?.isPipeline !== true || role === "view") return undefined;
+  const problem = checkClaims(oidc);
+  if (stacks?.every(isPreviewScope) !== true) return problem;
+  // A privileged preview can mount any host path, and so read production's files and credentials.
+  return privileged === true ? problem && { ...problem, fix: "omit --privileged" } : undefined;
 }
 
 function checkClaims(rule: ClaimRule): UnreviewedCode | undefined {

@@ -25,6 +25,13 @@ test.each([
   expect(() => warn(issuer, claims)).toThrow(text);
 });
 
+test("rejects a privileged grant for previews, unless it is for reviewed code", () => {
+  const grant = { name: "ci", role: "deploy", stacks: ["shop--*"], privileged: true } as const;
+  const check = (claims) => () => rejectUnreviewedCode({ ...grant, oidc: parse("github", claims) });
+  expect(check("repository=acme/shop event_name=pull_request")).toThrow("omit --privileged");
+  expect(check("repository=acme/shop ref=refs/heads/main event_name=push")).not.toThrow();
+});
+
 test("warns about a grant for people that has the claims of a pipeline", () => {
   expect(warn(undefined, "repository=acme/shop ref=refs/heads/main")).toEqual([
     expect.stringContaining("add --issuer"),

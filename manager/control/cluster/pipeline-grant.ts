@@ -2,7 +2,7 @@ import { invalid } from "../../../base/error.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
 import { findUnreviewedCode } from "../../../model/cluster/unreviewed-code.ts";
 
-type PipelineGrant = Pick<Grant, "name" | "role" | "stacks" | "oidc">;
+type PipelineGrant = Pick<Grant, "name" | "role" | "stacks" | "privileged" | "oidc">;
 
 /** Warns if a grant for people was probably meant for a pipeline. */
 export function listPipelineWarnings({ name, oidc }: PipelineGrant): readonly string[] {
