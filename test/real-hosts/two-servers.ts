@@ -174,7 +174,8 @@ async function checkDefaultEncryption(): Promise<void> {
     await waitForBothPaths();
   });
   // Only the kernel's implementation creates a link of this type. The link of wireguard-go has the type tun.
-  for (const server of servers) expect(await server.sh("ip -oneline link show type wireguard")).toContain("UP");
+  const listLinks = "nsenter --net=/var/lib/skein/network/wireguard/tunnel ip -oneline link show type wireguard";
+  for (const server of servers) expect(await server.sh(listLinks)).toContain("UP");
 }
 
 async function checkRebootWithoutLeader(): Promise<void> {

@@ -31,8 +31,9 @@ test("treats a templated or unreadable config as a secret, if the task has a sec
     const Spec = specs[url.split("/").at(-1) ?? ""];
     return Response.json({ Spec }, { status: Spec === undefined ? 404 : 200 });
   });
-  const Configs = ["plain", "template", "removed"].map((Name) => ({ ConfigID: Name, File: { Name } }));
-  const Secrets = [{ File: { Name: "key" } }];
+  const getFile = (Name: string) => ({ Name, UID: "0", GID: "0", Mode: 0o444 });
+  const Configs = ["plain", "template", "removed"].map((id) => ({ ConfigID: id, ConfigName: id, File: getFile(id) }));
+  const Secrets = [{ SecretID: "key", SecretName: "key", File: getFile("key") }];
   expect(await listSecretPaths({ Configs, Secrets })).toEqual(["/run/secrets/key", "/template", "/removed"]);
   expect(await listSecretPaths({ Configs })).toEqual([]);
 });

@@ -43,7 +43,7 @@ const maxEntries = 2_000;
 export async function listSecretPaths({
   Secrets = [],
   Configs = [],
-}: Task["Spec"]["ContainerSpec"]): Promise<readonly string[]> {
+}: Pick<Task["Spec"]["ContainerSpec"], "Secrets" | "Configs">): Promise<readonly string[]> {
   if (Secrets.length === 0) return [];
   const templatePaths = Configs.map(async ({ ConfigID, File }) => {
     // A config that was removed, or that the user cannot read, may be a template.
