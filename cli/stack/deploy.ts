@@ -14,7 +14,8 @@ import type { Info } from "../../model/api/responses.ts";
 import { getRegistryAuthHeader } from "../api/registry-auth.ts";
 import type { BuildOptions, BuiltImages } from "../build/build-stack.ts";
 import { type Context, command } from "../command.ts";
-import { boolFlag, stringFlag } from "../flag.ts";
+import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
+import { type DeployAttempt, findStackName, reportFailedAttempt } from "./deploy-attempt.ts";
 import { composeFlags, createDataReader, loadFiles } from "./files.ts";
 import { previewFlags, toPreviewOptions } from "./preview-flags.ts";
 import { openProjectFiles } from "./project-files.ts";
@@ -56,59 +57,82 @@ export const deploy = command({
   next: "run 'skein stack ps STACK' to list the tasks, or 'skein stack history STACK' to list the revisions",
   flags,
   arguments: { min: 0, max: 1 },
-  run: async (context, values, [input]) => {
-    if (input !== undefined) checkName(input);
-    if (!["always", "changed", "never"].includes(values["resolve-image"] ?? "always")) {
-      throw new CliError(`invalid option ${values["resolve-image"]} for flag --resolve-image`);
-    }
-    const preview = toPreviewOptions(values);
-    const files = await loadFiles(context, values, { stack: input, preview: values.preview });
-    const stack = input === undefined || preview !== undefined ? getStackName(files.compose) : input;
-    const loaded = await resolveLocalMounts(context, files, stack);
-    const { compose, disabled, warnings } = loaded;
-    for (const note of loaded.notes) context.terminal.warn(`note: ${note}\n`);
-    for (const warning of warnings) context.terminal.warn(`warning: ${warning}\n`);
-    const plan = checkStack(loaded, stack, createDataReader(context.directory));
-    if (Object.keys(compose.services ?? {}).length === 0 && disabled.length > 0) {
-      throw new CliError(`no services to deploy: use --profile to enable the profiles of ${disabled.join(", ")}`);
-    }
-    enforceStrict(values, warnings.length);
-    await requireManager(context.api, stack);
-    const caller = await findCaller(context.api);
-    if (caller === undefined)
-      throw new CliError(
-        `the daemon at ${context.api.endpoint} is Docker Swarm, not Skein: use "docker stack deploy", or select a Skein manager with --host or --context`,
-      );
-    if (values["dry-run"] === true && caller.Role === "view")
-      throw new CliError(
-        "--dry-run requires the deploy role, because the view role cannot read some of the values that a dry run compares",
-      );
-    const previews = preview && (await import("./preview-deploy.ts"));
-    if (preview && values["dry-run"] !== true) await previews?.reservePreview(context, stack, preview);
-    const builds = await buildImages(context, loaded, {
-      stack,
-      isDryRun: values["dry-run"] === true,
-      skipsBuild: values["no-build"] === true,
-      strict: values.strict,
-    });
-    const getRegistryAuth = (image: string): Promise<string> => getRegistryAuthHeader(image, context.environment);
-    const request = {
-      stack,
-      compose,
-      disabled,
-      writtenName: loaded.writtenName,
-      variables: listVariableUses(Object.keys(compose.services ?? {}), loaded.diagnostics),
-      plan,
-      options: values,
-      ...(preview && { preview }),
-      builtImages: builds,
-      ...(values["with-registry-auth"] && { getRegistryAuth }),
-    };
-    return values["dry-run"] === true
-      ? printPreview(context, request)
-      : (previews?.deployPreview ?? deployStack)(context, request);
+  run: (context, values, [input]) => {
+    const attempt: DeployAttempt = { stack: input };
+    const run = (): Promise<number> => runDeploy(context, values, input, attempt);
+    return values["dry-run"] === true || values.preview !== undefined
+      ? run()
+      : reportFailedAttempt(context, attempt, run);
   },
 });
+
+async function runDeploy(
+  context: Context,
+  values: FlagValues<typeof flags>,
+  input: string | undefined,
+  attempt: DeployAttempt,
+): Promise<number> {
+  if (input !== undefined) checkName(input);
+  if (!["always", "changed", "never"].includes(values["resolve-image"] ?? "always")) {
+    throw new CliError(`invalid option ${values["resolve-image"]} for flag --resolve-image`);
+  }
+  const preview = toPreviewOptions(values);
+  const files = await loadFiles(context, values, {
+    stack: input,
+    preview: values.preview,
+    onRead: (texts, variables) => {
+      attempt.stack ??= findStackName(texts, variables);
+    },
+  });
+  const stack = input === undefined || preview !== undefined ? getStackName(files.compose) : input;
+  attempt.stack = stack;
+  const loaded = await resolveLocalMounts(context, files, stack);
+  const { compose, disabled, warnings } = loaded;
+  for (const note of loaded.notes) context.terminal.warn(`note: ${note}\n`);
+  for (const warning of warnings) context.terminal.warn(`warning: ${warning}\n`);
+  const plan = checkStack(loaded, stack, createDataReader(context.directory));
+  if (Object.keys(compose.services ?? {}).length === 0 && disabled.length > 0) {
+    throw new CliError(`no services to deploy: use --profile to enable the profiles of ${disabled.join(", ")}`);
+  }
+  enforceStrict(values, warnings.length);
+  await requireManager(context.api, stack);
+  const caller = await findCaller(context.api);
+  if (caller === undefined)
+    throw new CliError(
+      `the daemon at ${context.api.endpoint} is Docker Swarm, not Skein: use "docker stack deploy", or select a Skein manager with --host or --context`,
+    );
+  if (values["dry-run"] === true && caller.Role === "view")
+    throw new CliError(
+      "--dry-run requires the deploy role, because the view role cannot read some of the values that a dry run compares",
+    );
+  const previews = preview && (await import("./preview-deploy.ts"));
+  if (preview && values["dry-run"] !== true) await previews?.reservePreview(context, stack, preview);
+  const builds = await buildImages(context, loaded, {
+    stack,
+    isDryRun: values["dry-run"] === true,
+    skipsBuild: values["no-build"] === true,
+    strict: values.strict,
+  });
+  const getRegistryAuth = (image: string): Promise<string> => getRegistryAuthHeader(image, context.environment);
+  const request = {
+    stack,
+    compose,
+    disabled,
+    writtenName: loaded.writtenName,
+    variables: listVariableUses(Object.keys(compose.services ?? {}), loaded.diagnostics),
+    plan,
+    options: values,
+    ...(preview && { preview }),
+    builtImages: builds,
+    onAccepted: (revision: number | undefined) => {
+      attempt.revision = revision;
+    },
+    ...(values["with-registry-auth"] && { getRegistryAuth }),
+  };
+  return values["dry-run"] === true
+    ? printPreview(context, request)
+    : (previews?.deployPreview ?? deployStack)(context, request);
+}
 
 function checkName(stack: string): void {
   if (/^['"\s]*$/.test(stack)) throw new CliError(`invalid stack name: "${stack}"`);

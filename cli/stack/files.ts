@@ -35,13 +35,15 @@ interface LoadOptions {
   readonly skipInterpolation?: boolean;
   /** The name of a preview. The result then has the preview's stack name. */
   readonly preview?: string | undefined;
+  /** Called before the files are parsed. */
+  readonly onRead?: (texts: readonly string[], variables: Variables) => void;
 }
 
 /** Loads compose files and the files that they reference. The shell's environment overrides .env and --env-file. */
 export async function loadFiles(
   context: FileContext,
   values: FlagValues<typeof composeFlags>,
-  { stack, skipInterpolation = false, preview }: LoadOptions = {},
+  { stack, skipInterpolation = false, preview, onRead }: LoadOptions = {},
 ): Promise<LoadResult> {
   const { directory } = context;
   const input = values["compose-file"].flatMap((name) => name.split(",")).filter((name) => name !== "");
@@ -59,6 +61,10 @@ export async function loadFiles(
   // An --env-file may be a pipe, which can be read only once.
   const { variables, warnings } =
     found !== undefined && values["env-file"].length > 0 ? found : loadVariables(projectDirectory, context, values);
+  onRead?.(
+    files.map(({ text }) => text),
+    variables,
+  );
   const profiles = values.profile.length > 0 ? values.profile : [variables["COMPOSE_PROFILES"] ?? ""];
   const envFiles = values["env-file"].map((name) => resolve(directory, name));
   const defaultEnvFile = join(projectDirectory, ".env");

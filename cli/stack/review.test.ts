@@ -174,3 +174,41 @@ networks: { front: { internal: true } }
     });
   });
 });
+
+describe("a rollback after a deploy that has failed without a change", () => {
+  const named = (file: string): string => `name: \${STACK:-shop}\n${file}`;
+  beforeEach(async () => {
+    for (const tag of [1, 2]) await deployAndWait(app(tag));
+  });
+  const app = (tag: number, volume = "data"): string =>
+    database(volume, tag).replace('"db:', '"app:').replace("db:", "web:");
+  const getImage = () => cluster.world.state.serviceByName("shop_web")?.spec.TaskTemplate.ContainerSpec.Image;
+
+  test.each([
+    ["a refused loss", app(3, "other"), "shop"],
+    ["an invalid file", "services: [", "shop"],
+    ["an invalid file that names the stack", named("services: ["), ""],
+    ["a missing file", "", "-c missing.yml shop"],
+  ])("keeps the good deploy after %s", async (_, file, rest) => {
+    writeFileSync(join(directory, "compose.yml"), file);
+    expect((await run(`stack deploy --resolve-image=never ${rest}`)).exitCode).toBe(1);
+    const { exitCode, stderr } = await run("stack rollback shop");
+    expect([exitCode, getImage()]).toEqual([1, "app:2"]);
+    expect(stderr).toContain("skein stack rollback --to 1 shop");
+    expect([(await run("stack rollback --to 1 shop")).exitCode, getImage()]).toEqual([0, "app:1"]);
+  });
+
+  test.each<[string, () => unknown]>([
+    ["an unchanged deploy", () => deployAndWait(app(2))],
+    ["an hour", () => (cluster.world.now += 3_600_000)],
+  ])("undoes the good deploy again after %s", async (_, step) => {
+    expect((await deploy("services: [")).exitCode).toBe(1);
+    await step();
+    expect([(await run("stack rollback shop")).exitCode, getImage()]).toEqual([0, "app:1"]);
+  });
+
+  test("ignores a failed dry run", async () => {
+    expect((await deploy("services: [", "--dry-run")).exitCode).toBe(1);
+    expect([(await run("stack rollback shop")).exitCode, getImage()]).toEqual([0, "app:1"]);
+  });
+});

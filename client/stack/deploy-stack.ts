@@ -12,6 +12,6 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const { stack, disabled, options } = request;
   const deployment = await prepareDeployment(context, request);
   const response = await submitDeployment(context, deployment);
-  request.onAccepted?.();
+  request.onAccepted?.(response.Revision);
   return followRevision(context, { stack, options, disabled, isNewStack: deployment.existing.length === 0 }, response);
 }

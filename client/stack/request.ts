@@ -49,7 +49,7 @@ export interface StackRequest extends Review {
   /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
   readonly getRegistryAuth?: (image: string) => Promise<string | undefined>;
   /** Called once the deploy no longer depends on this client. */
-  readonly onAccepted?: () => void;
+  readonly onAccepted?: (revision: number | undefined) => void;
 }
 
 export interface FileService {

@@ -51,6 +51,8 @@ export interface StackRevision {
   readonly origin?: number;
   readonly supersededBy?: number;
   readonly rolledBackBy?: number;
+  /** When a later deploy has failed without creating a revision. */
+  readonly failedAttemptAt?: Instant;
   /** The idempotency keys of the requests that this revision serves. */
   readonly requestKeys?: readonly string[];
 }

@@ -5,6 +5,7 @@ import type { ComposeOrigin } from "../../../model/service/compose-origin.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { StackDeployResponse } from "../../../model/stack/api.ts";
 import { findUnfinishedRevision, type Stack, type StackSpec } from "../../../model/stack/stack.ts";
+import { getIdParameter, respondNoContent } from "../../api/command-route.ts";
 import { requireService } from "../../authz/rbac/commands.ts";
 import { withPreviews } from "../../authz/rbac/previews.ts";
 import { authorizeNewReferences } from "../../authz/rbac/service-spec.ts";
@@ -14,6 +15,7 @@ import { advanceAction, putAction } from "./actions/run.ts";
 import { deployRoutes, requireStackAccess, rollbackRoute } from "./api/deploy-routes.ts";
 import { storeSpecs } from "./control/admit.ts";
 import { advance, endRevision } from "./control/advance.ts";
+import { recordFailedAttempt } from "./control/failed-attempt.ts";
 import type { DeployRequest, RequestOptions } from "./control/request.ts";
 import { restoreService } from "./control/restore-service.ts";
 import { forgetStack, putRevision } from "./control/retention.ts";
@@ -24,6 +26,8 @@ import { getDeploy } from "./history.ts";
 type StackCommand =
   | ({ readonly kind: "deployStack" } & DeployRequest)
   | ({ readonly kind: "rollBackStack" } & RollbackRequest)
+  /** A client's deploy has failed without creating a revision. */
+  | { readonly kind: "recordFailedDeploy"; readonly id: string }
   /** Returns the result of an accepted deploy to a client that repeats the request. */
   | { readonly kind: "findStackRequest"; readonly id: string; readonly requestKey: string }
   /** Stores the `unstoredSpecs` of a checked request. No service uses a spec until a revision refers to the spec. */
@@ -83,6 +87,28 @@ export const commands: CommandTable<StackCommand> = {
     isCompound: true,
     apply: submitRevision,
     prepare: prepareRevision,
+  },
+  recordFailedDeploy: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/stacks/:id/failed-deploy",
+        role: "deploy",
+        parse: (call) => ({ id: getIdParameter(call) }),
+        respond: respondNoContent,
+      },
+    ],
+    access,
+    audit: {
+      table: "stack",
+      action: "stack deploy",
+      getSubject: ({ id }) => id,
+      getDetails: () => ["failed, no service has changed"],
+    },
+    apply: (draft, { id }, { now }) => {
+      recordFailedAttempt(draft, id, now);
+      return done;
+    },
   },
   findStackRequest: {
     access,

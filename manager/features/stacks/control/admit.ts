@@ -27,6 +27,7 @@ import {
   listWrittenNames,
 } from "../history.ts";
 import { type CheckResult, checkProposal, type Proposal } from "./check.ts";
+import { clearFailedAttempt } from "./failed-attempt.ts";
 import { type PlanContents, PlanRecorder } from "./record.ts";
 import type { Actor } from "./request.ts";
 import { forgetStack, listUnusedObjects, putRevision, removeObjects, trimHistory } from "./retention.ts";
@@ -146,6 +147,7 @@ function* applyAtOnce(
   mergeDraft(draft, checked.objects);
   mergeDraft(draft, checked.outcome);
   retryFailedTasks(draft, proposal.id, actor.context.now);
+  clearFailedAttempt(draft, proposal.id);
   if (listServices(draft, proposal.id).length === 0) forgetStack(draft, proposal.id);
   const { removed, warnings } = yield* removeObjects(
     draft,

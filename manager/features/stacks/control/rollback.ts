@@ -23,6 +23,7 @@ import { indexSpecs } from "../kept-services.ts";
 import { isOnSpec } from "../recorded-spec.ts";
 import { checkAdmission, type Store } from "./admit.ts";
 import type { Proposal } from "./check.ts";
+import { requireUndoableDeploy } from "./failed-attempt.ts";
 import { listFileUses } from "./files.ts";
 import { type Actor, attempt, type RequestedService, type RequestOptions } from "./request.ts";
 import { chooseSpecs } from "./restored-specs.ts";
@@ -43,6 +44,7 @@ export function* checkRollback(
   actor: Actor,
 ): Pausable<{ readonly proposal: Proposal; readonly store: Store }> {
   const target = requireTarget(draft, request.id, request.to);
+  if (request.to === undefined) requireUndoableDeploy(draft, target, actor.context.now);
   const obstacles = new Map<string, string>();
   function* check(): ReturnType<typeof checkRollback> {
     const proposal = yield* proposeRollback(draft, { ...request, obstacles, now: actor.context.now }, target, actor);
