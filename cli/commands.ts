@@ -453,6 +453,12 @@ function secretConfigGroup(kind: "secret" | "config", summary: string): CommandG
       inspect: entry(`Display detailed information on one or more ${kind}s`, () => loadCommand("inspect")),
       rm: entry(`Remove one or more ${kind}s`, () => loadCommand("remove"), ["remove"]),
       rotate: entry(`Replace the content of a ${kind} and update its services`, () => loadCommand("rotate")),
+      ...(kind === "secret" && {
+        restore: entry(
+          "Restore one or more removed secrets",
+          async () => (await import("./secret-config/restore.ts")).restore,
+        ),
+      }),
     },
   };
 }

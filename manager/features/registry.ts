@@ -14,6 +14,7 @@ import { ports } from "./ports/feature.ts";
 import { previews } from "./previews/feature.ts";
 import { redundancy } from "./redundancy/feature.ts";
 import { releases } from "./releases/feature.ts";
+import { removedSecrets } from "./removed-secrets/feature.ts";
 import { restarts } from "./restarts/feature.ts";
 import { run } from "./run/feature.ts";
 import { stacks } from "./stacks/feature.ts";
@@ -42,6 +43,7 @@ export const features: readonly Feature[] = [
   previews,
   encryption,
   upgrades,
+  removedSecrets,
 ];
 
 export function loadManagerFeatures(): Promise<readonly ManagerFeature[]> {

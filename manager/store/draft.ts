@@ -126,7 +126,7 @@ class OverlayDraft extends BaseView implements Draft {
   #collectChanges(): readonly Change[] {
     const changes: Change[] = [];
     for (const table of tableNames) {
-      for (const id of this.#dropped.get(table) ?? []) changes.push({ table, id });
+      for (const id of this.#dropped.get(table) ?? []) changes.push({ table, id } as Change); // TypeScript matches no union this large.
       for (const row of this.#written[table].all()) {
         changes.push({ table, id: row.id, row } as Change); // The cast is safe because the row comes from this table.
       }

@@ -24,6 +24,7 @@ export const featureIndexes = {
   image: { node: ({ targets, seeds = [] }) => [...new Set([...targets, ...seeds])] },
   layerUpload: { node: (upload) => upload.nodeId },
   alert: {},
+  removedSecret: {},
   backupTarget: {},
   backupSchedule: {},
   standby: {},

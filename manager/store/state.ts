@@ -122,7 +122,7 @@ class CommittedState extends BaseView implements State {
 function createStamper(version: number, updatedAt: Instant): (change: Change) => Change {
   let meta: Meta = { version, createdAt: updatedAt, updatedAt };
   return ({ table, id, row }) => {
-    if (row === undefined) return { table, id };
+    if (row === undefined) return { table, id } as Change; // TypeScript matches no union this large.
     const { createdAt, specIndex } = row.meta;
     if (specIndex !== undefined) {
       const own: Meta = { version, createdAt, updatedAt, specIndex: specIndex === 0 ? version : specIndex };

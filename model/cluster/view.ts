@@ -7,7 +7,7 @@ import type { Ingress } from "../http/ingress.ts";
 import type { LayerUpload, StoredImage } from "../image/image.ts";
 import type { Network } from "../network/network.ts";
 import type { Node } from "../node/node.ts";
-import type { Config, Secret } from "../service/secret.ts";
+import type { Config, RemovedSecret, Secret } from "../service/secret.ts";
 import type { Service } from "../service/service.ts";
 import type { Stack, StackPlan, StackSpec, StackView } from "../stack/stack.ts";
 import type { Task } from "../task/task.ts";
@@ -30,6 +30,7 @@ export interface Rows {
   readonly task: Task;
   readonly network: Network;
   readonly secret: Secret;
+  readonly removedSecret: RemovedSecret;
   readonly config: Config;
   readonly volume: Volume;
   readonly volumeReport: VolumeReport;

@@ -7,6 +7,9 @@ export interface Secret {
   readonly spec: SecretOrConfigSpec;
 }
 
+/** A secret that a user has removed. The ID is the secret's, and `meta.createdAt` is the time of the removal. */
+export type RemovedSecret = Secret;
+
 export interface Config {
   readonly id: ConfigId;
   readonly meta: Meta;

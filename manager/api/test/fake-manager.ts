@@ -41,6 +41,7 @@ export class FakeManager implements ManagerBackend {
     task: new Map(),
     network: new Map(),
     secret: new Map(),
+    removedSecret: new Map(),
     config: new Map(),
     grant: new Map(),
     alert: new Map(),

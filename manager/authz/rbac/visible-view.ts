@@ -61,6 +61,7 @@ export function isVisible<Table extends TableName>(permissions: Permissions, tab
       return belongsToOwnStack(permissions, { [stackLabel]: (row as Rows["backupSchedule"]).stack ?? "" });
     case "stack":
       return coversStack(permissions, row.id);
+    case "removedSecret":
     case "stackPlan":
     case "stackSpec":
     case "backupTarget":

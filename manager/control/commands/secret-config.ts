@@ -2,6 +2,7 @@ import { asId, type ConfigId, type SecretId } from "../../../base/id.ts";
 import type { CreateResponse } from "../../../model/api/responses.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../../model/parse/secret-spec.ts";
 import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
@@ -87,7 +88,12 @@ function defineRemove<Id extends SecretId | ConfigId>(
     ],
     access: ({ id }, caller, { visible }) => requireOwn(caller, visible, table, id),
     audit: { table, action: `${table} rm` },
-    apply: (draft, { id }) => removeSecretOrConfig(draft, table, id),
+    apply: (draft, { id }, { now, execute }) => {
+      const secret = table === "secret" ? draft.get(table, id) : undefined;
+      // Nobody can read a secret back, and `docker stack rm` cannot ask. Compound commands remove only obsolete secrets.
+      if (secret !== undefined && execute === undefined) draft.put("removedSecret", { ...secret, meta: newMeta(now) });
+      return removeSecretOrConfig(draft, table, id);
+    },
   };
 }
 

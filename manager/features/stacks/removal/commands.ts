@@ -57,6 +57,6 @@ function listSecretLosses(draft: Draft, stack: string): readonly Loss[] {
     .map(({ spec: { Name } }) => ({
       Kind: "secret",
       Name: toLossName("secret", Name),
-      Message: `secret ${Name} is deleted, although the stack's data may need it: check that you have a copy`,
+      Message: `secret ${Name} is removed, although the stack's data may need it: check that you have a copy, because "skein secret restore" works for only seven days`,
     }));
 }

@@ -1,0 +1,4 @@
+import type { Feature } from "../feature.ts";
+
+/** Restores the secrets that users have removed, and deletes them after seven days. */
+export const removedSecrets: Feature = { loadManager: () => import("./manager.ts") };
