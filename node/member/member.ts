@@ -27,6 +27,7 @@ import {
   removeExpiredKeptState,
   removeKeptState,
 } from "../state/kept-state.ts";
+import { removeExpiredLeftStates } from "../state/left-state.ts";
 import { newRaftIdentity, withNewRaftKey } from "../state/raft-identity.ts";
 import { moveWorkerDirectory, type WorkerStorage } from "../state/worker-directory.ts";
 import { toAddressFields } from "../swarm/start-member.ts";
@@ -493,6 +494,7 @@ export class Member {
         log.info("deleted the Raft log of the replaced cluster");
       if ((await removeExpiredKeptState(stateDir, clock.now()).catch(warn)) === true)
         log.info("deleted the cluster state from before the upgrade");
+      await removeExpiredLeftStates(stateDir, clock.now()).catch(warn);
     }
   }
 

@@ -37,8 +37,16 @@ import { type Addresses, type AddressRequest, chooseAddresses, withDefaultPort }
 import { explainPortConflict } from "../host/port-conflict.ts";
 import { Member } from "../member/member.ts";
 import type { ContainerNetworkKeeper, StartContainerNetworkKeeper } from "../member/worker-handle.ts";
-import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "../state/identity.ts";
+import {
+  hasRaftLog,
+  type Identity,
+  isLocked,
+  type LockedIdentity,
+  readIdentity,
+  removeState,
+} from "../state/identity.ts";
 import { readKeptState } from "../state/kept-state.ts";
+import { keepLeftState, removeExpiredLeftStates } from "../state/left-state.ts";
 import { getMemoryDirectory } from "../state/memory-directory.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
 import { chooseManagerAddress } from "./choose-remote.ts";
@@ -100,6 +108,7 @@ export class SwarmNode implements NodeBackend {
 
   async #resume(): Promise<void> {
     const identity = await readIdentity(this.#options.stateDir);
+    await removeExpiredLeftStates(this.#options.stateDir, this.#options.clock.now());
     if (identity === undefined) return await removeState(this.#options.stateDir);
     if (isLocked(identity)) {
       this.#options.log.warn('this manager is locked: use "docker swarm unlock"');
@@ -535,19 +544,22 @@ export class SwarmNode implements NodeBackend {
   /** The other managers are not notified, because a locked manager cannot authenticate. */
   async #leaveLocked({ containers }: Membership & { kind: "locked" }): Promise<void> {
     await containers.leave();
-    await this.#cleanUp();
+    await this.#cleanUp(false);
   }
 
   async #leaveSwarm(member: Member, signal: AbortSignal): Promise<void> {
     await member.removeContainers();
+    const isLastManager = member.manager?.raft.status().members.length === 1;
     if (member.identity.role === "manager") await this.#leaveRaft(member, signal);
     await member.stop();
-    await this.#cleanUp();
+    await this.#cleanUp(isLastManager);
   }
 
-  async #cleanUp(): Promise<void> {
-    const { log, stateDir, cleanUp } = this.#options;
+  async #cleanUp(keepsState: boolean): Promise<void> {
+    const { log, stateDir, cleanUp, clock } = this.#options;
     await cleanUp();
+    if (keepsState && (await hasRaftLog(stateDir)))
+      log.warn("keeping the cluster state for seven days", { path: await keepLeftState(stateDir, clock.now()) });
     await removeState(stateDir);
     this.memory.clear();
     log.info("left the swarm");

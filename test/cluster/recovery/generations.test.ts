@@ -1,8 +1,9 @@
-import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
 import { getStatePaths } from "../../../node/state/identity.ts";
+import { removeExpiredLeftStates } from "../../../node/state/left-state.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { startPair, waitForVotes } from "../harness/managers.ts";
@@ -223,4 +224,25 @@ test("keeps a worker away from a listed manager whose disk is restored to an old
   expect(rebooted.engine.calls.filter((call) => /^(stop|kill|remove)/.test(call))).toEqual([]);
   expect(await run(rebooted, `swarm reconnect ${back.address}`)).toMatchObject({ exitCode: 0 });
   await untilStopped(rebooted);
+});
+
+test("keeps the cluster state when the last manager leaves, even if it creates and leaves another cluster", async () => {
+  const first = await cluster.start("m1");
+  for (const Name of ["original", "other"]) {
+    await first.request("POST", "/swarm/init", {});
+    await first.request("POST", "/secrets/create", { Name, Data: btoa("key") });
+    expect((await first.request("POST", "/swarm/leave?force=1")).status).toBe(200);
+  }
+  await first.stop();
+  const [{ identity, raft }, names] = [getStatePaths(first.stateDir), readdirSync(first.stateDir).sort()];
+  expect(names).toEqual([expect.stringMatching(/^raft\.left-/), expect.stringMatching(/^raft\.left-/)]);
+  renameSync(join(first.stateDir, names[0]), raft);
+  renameSync(join(raft, "identity.json"), identity);
+  const again = await cluster.start("m1");
+  await until("the kept state", async () => (await run(again, "secret ls")).stdout.includes("original"));
+
+  await removeExpiredLeftStates(first.stateDir, Date.now() + 6 * 24 * 3_600_000);
+  expect(readdirSync(first.stateDir)).toContain(names[1]);
+  await removeExpiredLeftStates(first.stateDir, Date.now() + 8 * 24 * 3_600_000);
+  expect(readdirSync(first.stateDir)).not.toContain(names[1]);
 });
