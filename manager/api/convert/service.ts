@@ -21,6 +21,8 @@ import { buildResponse, convertMeta, formatOptionalRfc3339, formatRfc3339, zeroT
 export interface ServiceOptions {
   /** Fill in Docker's defaults where the user gave no value. */
   readonly insertDefaults?: boolean;
+  /** The planner's update order for the current spec, which also depends on networks and anonymous volumes. */
+  readonly order?: UpdateConfig["Order"];
   readonly isForDockerCli?: boolean;
   /** Whether the last update was a no-op. After a no-op update, Docker reports the current spec as `PreviousSpec`. */
   readonly wasLastUpdateNoOp?: boolean;
@@ -32,7 +34,8 @@ export interface ServiceOptions {
 export function convertService(service: Service, options: ServiceOptions = {}): answer.Service {
   const formatSpec = (spec: ServiceSpec): ServiceSpec => {
     const normalizedSpec = withTaskNetworks(spec);
-    if (options.insertDefaults) return withDefaults(normalizedSpec);
+    if (options.insertDefaults)
+      return withDefaults(normalizedSpec, spec === getRequestedService(service).spec ? options.order : undefined);
     return options.isForDockerCli ? withUpdateConfigs(normalizedSpec) : normalizedSpec;
   };
   const { endpoint } = service;
@@ -159,7 +162,7 @@ function getCompletionKey(kind: Mode["kind"], task: Task): string | number | und
 
 const nanosPerSecond = 1_000_000_000;
 
-function withDefaults(spec: ServiceSpec): ServiceSpec {
+function withDefaults(spec: ServiceSpec, order: UpdateConfig["Order"]): ServiceSpec {
   const { TaskTemplate: task } = spec;
   const update: UpdateConfig = {
     Parallelism: 1,
@@ -188,13 +191,13 @@ function withDefaults(spec: ServiceSpec): ServiceSpec {
       UpdateConfig: {
         ...update,
         FailureAction: getFailureAction(spec),
-        Order: getUpdateOrder(spec, spec.UpdateConfig),
+        Order: order ?? getUpdateOrder(spec, spec.UpdateConfig),
         ...spec.UpdateConfig,
       },
       RollbackConfig: {
         ...update,
         FailureAction: "pause",
-        Order: getUpdateOrder(spec, spec.RollbackConfig),
+        Order: order ?? getUpdateOrder(spec, spec.RollbackConfig),
         ...spec.RollbackConfig,
       },
     }),

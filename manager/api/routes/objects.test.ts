@@ -123,6 +123,17 @@ describe("services", () => {
     }
   });
 
+  test.each([
+    [{}, "start-first"],
+    [{ "skein.devices": "/dev/ttyUSB0" }, "stop-first"],
+  ])("shows the planner's update order for a routed service with the container labels %j", async (Labels, Order) => {
+    const TaskTemplate = { ...sample.spec("app").TaskTemplate, ContainerSpec: { Image: "app:1", Labels } };
+    const route = { "skein.http.host": "app.test", "skein.http.port": "80" };
+    endpoint.manager.put("service", sample.service("svcapp", sample.spec("app", { Labels: route, TaskTemplate })));
+    const { value } = await endpoint.get("/services/app?insertDefaults=true");
+    expect(value).toMatchObject({ Spec: { UpdateConfig: { Order }, RollbackConfig: { Order } } });
+  });
+
   test("rejects an invalid value for a strict boolean parameter", async () => {
     const reply = await endpoint.get("/services/web?insertDefaults=maybe");
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("insertDefaults") } });
