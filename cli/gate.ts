@@ -23,7 +23,7 @@ export function withGate(context: Context, yes: boolean): Context {
     api: {
       ...api,
       post: (path, options) => send((accept) => api.post(path, { ...options, query: { ...options?.query, accept } })),
-      delete: (path, query) => send((accept) => api.delete(path, { ...query, accept })),
+      delete: (path, query) => send((accept) => api.delete(path, { accept, ...query })),
     },
   };
 }

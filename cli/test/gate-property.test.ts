@@ -1,10 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { type Dashboard, openDashboard } from "../../dashboard/server/local.ts";
 import type { Loss } from "../../model/cluster/loss.ts";
 import { Cluster } from "./cluster.ts";
 import { skein } from "./session.ts";
@@ -13,13 +15,20 @@ import { skein } from "./session.ts";
 
 let cluster: Cluster;
 let directory: string;
+let dashboard: Dashboard;
+let session: string;
 beforeAll(async () => {
   cluster = await Cluster.start();
   directory = mkdtempSync(join(tmpdir(), "skein-gate-"));
   const target = { url: "/backups", key: "key", credentials: {} };
   cluster.world.mustRun({ kind: "addBackupTarget", id: "offsite", target });
+  const api = { connect: () => connect(cluster.host.replace("unix://", "")), headers: {} };
+  dashboard = await openDashboard({ uiDirectory: directory, api, generateSecret: () => crypto.randomUUID() });
+  const { origin, hash } = new URL(dashboard.link);
+  session = await (await fetch(`${origin}/open`, { method: "POST", body: hash.replace("#open=", "") })).text();
 });
 afterAll(async () => {
+  await dashboard.close();
   await cluster.stop();
   rmSync(directory, { recursive: true });
 });
@@ -44,7 +53,7 @@ function listExpected(from: State, to: State): readonly string[] {
     backups: keepsData && from.backup !== "" && to.backup === "",
     data: !keepsData,
     image: keepsData && to.version < from.version,
-    majority: from.replicas === 3 && to.replicas === 1,
+    majority: from.replicas > 1 && to.replicas === 1,
     standby: keepsData && from.standby !== "" && to.standby === "",
     variable: from.password !== "" && to.password === "",
   };
@@ -94,15 +103,24 @@ function readState(stack: string): State {
 
 /** Returns the names of the refused losses. */
 function post(path: string, body: object): Promise<readonly string[]> {
-  const socketPath = cluster.host.replace("unix://", "");
+  const isDashboard = path.startsWith("/api/");
+  const server = isDashboard
+    ? { host: "127.0.0.1", port: new URL(dashboard.link).port }
+    : { socketPath: cluster.host.replace("unix://", "") };
+  const headers = { "content-type": "application/json", ...(isDashboard && { authorization: `Bearer ${session}` }) };
   return new Promise((resolve, reject) => {
-    request({ socketPath, path, method: "POST", headers: { "content-type": "application/json" } }, (response) => {
+    request({ ...server, path, method: "POST", headers }, (response) => {
       json(response).then(({ message, Losses }: { message?: string; Losses?: Loss[] }) => {
         if (message !== undefined && Losses === undefined) reject(new Error(message));
         else resolve((Losses ?? []).map(({ Name }) => Name));
       }, reject);
     }).end(JSON.stringify(body));
   });
+}
+
+function getWritePath(stack: string): string {
+  const service = cluster.world.state.serviceByName(`${stack}_db`);
+  return service ? `/services/${service.id}/update?version=${service.meta.version}` : "/services/create?";
 }
 
 type Client = (stack: string, state: State, accept: readonly string[]) => Promise<readonly string[]>;
@@ -126,13 +144,12 @@ const clients: Record<string, Client> = {
     expect(exitCode, stderr).toBe(names.length === 0 ? 0 : 1);
     return names;
   },
-  "the Docker API"(stack, state, accept) {
-    const service = cluster.world.state.serviceByName(`${stack}_db`);
-    const path = service ? `/services/${service.id}/update?version=${service.meta.version}` : "/services/create";
-    return post(path, toSpec(stack, state, { "skein.accept": accept.join() }));
-  },
+  "the Docker API": (stack, state, accept) =>
+    post(getWritePath(stack), toSpec(stack, state, { "skein.accept": accept.join() })),
+  "the dashboard's service form": (stack, state, accept) =>
+    post(`/api${getWritePath(stack)}&accept=${encodeURIComponent(accept.join())}`, toSpec(stack, state)),
   "the dashboard's deploy route": (stack, state, accept) =>
-    post(`/skein/v1/stacks/${stack}/deploy?accept=${encodeURIComponent(accept.join())}`, {
+    post(`/api/skein/v1/stacks/${stack}/deploy?accept=${encodeURIComponent(accept.join())}`, {
       Services: [{ Spec: toSpec(stack, state) }],
     }),
 };

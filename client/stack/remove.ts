@@ -1,3 +1,4 @@
+import { everyLoss } from "../../base/loss-names.ts";
 import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
@@ -101,18 +102,14 @@ async function removeAll(
   for (const { kind, id, name } of objects) {
     terminal.printLine(`Removing ${kind} ${name}`);
     try {
-      await removeIfExists(api, `/${kind}s/${id}`);
+      // The whole stack has passed the gate, so the order of its services does not matter.
+      await ignoreNotFound(api.delete(`/${kind}s/${id}`, kind === "service" ? { accept: everyLoss } : {}));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       failures.push(`Failed to remove ${kind} ${id}: ${error.message}`);
     }
   }
   return failures;
-}
-
-/** Ignores an object that has already been removed. */
-async function removeIfExists(api: Api, path: string): Promise<void> {
-  await ignoreNotFound(api.delete(path));
 }
 
 /** Waits until all tasks of a removed stack have stopped. */

@@ -48,6 +48,19 @@ export function formatRetention(retention: Retention): string {
   return retention.map(({ count, unit }) => `${count}${unit}`).join("/");
 }
 
+const hoursByUnit = { h: 1, d: 24, w: 7 * 24, m: 30 * 24, y: 360 * 24 } as const;
+
+/** Whether `next` keeps backups at least as often and as long as each rule of `previous`. */
+export function coversRetention(next: Retention, previous: Retention): boolean {
+  return previous.every((old) =>
+    next.some(({ unit, count }) =>
+      unit === "l" || old.unit === "l"
+        ? unit === old.unit && count >= old.count
+        : hoursByUnit[unit] <= hoursByUnit[old.unit] && count * hoursByUnit[unit] >= old.count * hoursByUnit[old.unit],
+    ),
+  );
+}
+
 /**
  * Returns the backups that the retention policy keeps. A rule such as `7d` keeps the newest backup from each of the
  * last 7 days that have a backup. Periods without a backup are skipped, so that an outage or a clock jump cannot make

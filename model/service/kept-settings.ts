@@ -13,11 +13,11 @@ import { describeDatabasePort, isDatabasePort } from "../network/database-ports.
 import { getFirstVersionName } from "../stack/file-versions.ts";
 import { listDataSources } from "../stack/spec.ts";
 import { formatVolumeName } from "../volume/display-name.ts";
-import { isUnpinnedFormOf } from "./canonical-spec.ts";
 import { isDatabaseService } from "./database-service.ts";
 import { describeRemovedMembers } from "./members.ts";
 import { isDataMount } from "./mount-kind.ts";
 import { volumeIgnoreLabel } from "./outside-data.ts";
+import { isSameImage, shortenImage } from "./same-image.ts";
 import type { Secret } from "./secret.ts";
 import { isJob } from "./service.ts";
 import type { ContainerSpec, Mount, ServiceSpec } from "./spec.ts";
@@ -84,7 +84,7 @@ function keepData(target: ServiceSpec, data: ServiceSpec, { images, handedOver }
   const kept: KeptSetting[] = lost.length === 0 ? [] : [{ kind: "volume", text: `its data in ${names}` }];
   const isDatabase = isDatabaseService(data) && !isJob(data);
   if (isDatabase && isOlderImage(to.Image, from.Image, images)) {
-    const text = `its image ${shorten(from.Image)}, because ${shorten(to.Image)} may be unable to read its data`;
+    const text = `its image ${shortenImage(from.Image)}, because ${shortenImage(to.Image)} may be unable to read its data`;
     kept.unshift({ kind: "image", text });
   }
   // A database's command and environment variables belong to its version and its directories.
@@ -125,15 +125,6 @@ function isOlderImage(image: string, other: string, history: readonly string[]):
     history.findIndex((used) => isSameImage(used, each)),
   );
   return index < otherIndex || otherIndex < 0;
-}
-
-function isSameImage(left: string, right: string): boolean {
-  const [leftId, rightId] = [left, right].map((image) => image.split("@").at(-1));
-  return leftId === rightId || isUnpinnedFormOf(left, right) || isUnpinnedFormOf(right, left);
-}
-
-function shorten(image: string): string {
-  return image.replace(/(@sha256:[\da-f]{12})[\da-f]+$/, "$1");
 }
 
 function withContainer(spec: ServiceSpec, fields: Partial<ContainerSpec>): ServiceSpec {

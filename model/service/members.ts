@@ -27,7 +27,7 @@ export function keepsMajority(spec: Pick<ServiceSpec, "Mode" | "TaskTemplate">):
  * until they are also removed in the application. Scaling to 0 only stops the set.
  */
 export function describeRemovedMembers(before: ServiceSpec | undefined, after: ServiceSpec): string | undefined {
-  if (before === undefined || !keepsMajority(before) || !isMember(after.TaskTemplate)) return undefined;
+  if (before === undefined || !mountsData(before.TaskTemplate) || !isMember(after.TaskTemplate)) return undefined;
   const [from, to = 0] = [before, after].map(({ Mode }) => Mode.Replicated?.Replicas);
   if (to === 0 || to >= getMajority(before)) return undefined;
   return `service ${after.Name} keeps only ${to} of its ${from} members, which is no majority, so it may stop accepting writes: keep ${from} replicas until you have removed the other members in the application`;

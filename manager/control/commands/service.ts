@@ -67,7 +67,10 @@ export const serviceCommands = {
     routes: [{ method: "DELETE", path: "/services/:id", role: "deploy", parse: parseServiceId, respond: respondOk }],
     access: requireOwnService,
     audit: { table: "service", action: "service rm" },
-    apply: removeServiceAndCloseRoutes,
+    apply: (draft, command, context) => {
+      const result = removeServiceAndCloseRoutes(draft, command, context);
+      return { ...result, warnings: [...gateService(draft, command.id, command, context), ...result.warnings] };
+    },
   },
   stopService: {
     routes: [

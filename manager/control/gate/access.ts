@@ -41,7 +41,8 @@ function* listOpenedRoutes({ before: view, changed }: Transition): Pausable<read
         const successor = successors.get(key);
         // Other passwords or another sign-in service still restrict the route.
         if (successor !== undefined && key !== "allow") return [];
-        const added = listOutside(successor?.route.allow ?? [], source.route.allow ?? []);
+        const added = listOutside(successor?.route.allow ?? [], source.route.allow ?? []).filter(isWide);
+        if (successor?.route.allow !== undefined && added.length === 0) return [];
         return [{ url: path === "/" ? host : host + path, key, added, Service }];
       });
     });
@@ -103,6 +104,11 @@ function listOpenedPorts({ name, before, after }: ServiceTransition): readonly L
   if (added.length === 0) return [];
   const Message = `service ${name} publishes port ${[...new Set(ports)].join(", ")} on ${next === undefined ? "all addresses" : added.join(", ")} instead of only ${old.join(", ")}: to keep the restriction, restore the address of the port, or the label ${publishOnLabel}`;
   return [{ Kind: "access", Name: toLossName("access", [name, "ports", ...added].join("+")), Service: name, Message }];
+}
+
+/** Adding the address or the subnet of one more person or office is routine, and leaves the URL restricted. */
+function isWide(block: string): boolean {
+  return (parseIpRange(block)?.prefix ?? 0) < (block.includes(":") ? 64 : 24);
 }
 
 /** Returns the addresses and subnets that are within none of the `allowed` blocks. */

@@ -1,10 +1,10 @@
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServingService } from "../../../model/release/hold.ts";
-import { isUnpinnedFormOf } from "../../../model/service/canonical-spec.ts";
 import { isDatabaseService } from "../../../model/service/database-service.ts";
 import { getRepository } from "../../../model/service/registry-auth.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
+import { isSameImage, shortenImage } from "../../../model/service/same-image.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { listDataSources } from "../../../model/stack/spec.ts";
@@ -33,8 +33,8 @@ export function listDowngrades({ before: view, changed }: Transition): readonly 
     if (!(compareVersions(to, from) ?? wasUsedFirst(current, to, from)) || hasFailedToRun(view, current, from))
       return [];
     const data = formatVolumeName(listShared(current).join(", "), after.spec);
-    const Message = `service ${name} returns to the older image ${shorten(to)}, which may be unable to read the data in ${data}: if ${shorten(from)} has converted that data, keep the newer image, or restore a backup`;
-    return [{ Kind: "image", Name: toLossName("image", shorten(from)), Service: name, Message }];
+    const Message = `service ${name} returns to the older image ${shortenImage(to)}, which may be unable to read the data in ${data}: if ${shortenImage(from)} has converted that data, keep the newer image, or restore a backup`;
+    return [{ Kind: "image", Name: toLossName("image", shortenImage(from)), Service: name, Message }];
   });
 }
 
@@ -79,13 +79,4 @@ function hasFailedToRun(view: View, service: ConfiguredService, image: string): 
 
 function getImage({ TaskTemplate }: ServiceSpec): string {
   return TaskTemplate.ContainerSpec.Image;
-}
-
-function isSameImage(left: string, right: string): boolean {
-  const [leftId, rightId] = [left, right].map((image) => image.split("@").at(-1));
-  return leftId === rightId || isUnpinnedFormOf(left, right) || isUnpinnedFormOf(right, left);
-}
-
-function shorten(image: string): string {
-  return image.replace(/(@sha256:[\da-f]{12})[\da-f]+$/, "$1");
 }

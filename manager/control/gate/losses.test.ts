@@ -7,6 +7,11 @@ import { StackCluster } from "../../features/stacks/test/cluster.ts";
 let cluster: StackCluster;
 beforeEach(() => {
   cluster = new StackCluster();
+  cluster.world.mustRun({
+    kind: "addBackupTarget",
+    id: "offsite",
+    target: { url: "/backups", key: "key", credentials: {} },
+  });
 });
 
 const route = (options = ""): string => `skein.http.host=a.test skein.http.port=80 ${options}`;
@@ -15,6 +20,8 @@ const admin = (hosts: string): string =>
   `skein.http.admin.host=${hosts} skein.http.admin.port=80 skein.http.admin.path=/admin skein.http.admin.allow=10.0.0.0/8`;
 const pg = (volume: string, tag = "16"): string => `image=postgres:${tag} volume=${volume}:/var/lib/postgresql/data`;
 const members = "hostname=db-{{.Task.Slot}} volume=db-{{.Task.Slot}}:/data";
+const backedUp = `${pg("data")} skein.backup.to=offsite`;
+const keep = (policy: string): string => `${backedUp} skein.backup.keep=${policy}`;
 const variables = (record: string): string => `label=compose.variables=${record}`;
 
 /** Deploys without --yes, and returns the names of the refused losses. A refusal must change nothing. */
@@ -58,6 +65,10 @@ test.each<[string, StackFile, StackFile, string]>([
   ],
   ["a pruned service with data", { db: pg("old"), web: "" }, { web: "" }, "old"],
   ["a lost majority", { db: `replicas=3 ${members}` }, { db: `replicas=1 ${members}` }, "majority:shop_db"],
+  ["one of two members", { db: `replicas=2 ${members}` }, { db: `replicas=1 ${members}` }, "majority:shop_db"],
+  ["a shorter retention", { db: keep("7d/4w") }, { db: keep("14d") }, "backups:shop_db+14d"],
+  ["a sparser retention", { db: keep("7d") }, { db: keep("6m") }, "backups:shop_db+6m"],
+  ["a first retention policy", { db: backedUp }, { db: keep("7d") }, "backups:shop_db+7d"],
   ["a lower version of a database", { db: pg("data", "16.2") }, { db: pg("data", "15-alpine") }, "image:postgres:16.2"],
   ["a lower version under another name", { pg: pg("data") }, { db: pg("data", "9.6") }, "image:postgres:16"],
   ["the end of a standby copy", { db: `${pg("data")} skein.standby=1h` }, { db: pg("data") }, "standby:data"],
@@ -71,8 +82,8 @@ test.each<[string, StackFile, StackFile, string]>([
   [
     "a wider allow list",
     { web: allow("10.0.0.0/8") },
-    { web: allow("10.0.0.0/8,1.2.3.4") },
-    "access:a.test+allow+1.2.3.4",
+    { web: allow("10.0.0.0/8,1.2.3.4,1.4.0.0/23,2001:db8::/63") },
+    "access:a.test+allow+1.4.0.0/23+2001:db8::/63",
   ],
   [
     "a protected URL that moves to an open route",
@@ -141,6 +152,13 @@ test.each<[string, StackFile, StackFile]>([
   ["a pruned service without data", { web: "", old: "" }, { web: "" }],
   ["a set that keeps its majority", { db: `replicas=3 ${members}` }, { db: `replicas=2 ${members}` }],
   ["a stopped set", { db: `replicas=3 ${members}` }, { db: `replicas=0 ${members}` }],
+  ["a longer retention", { db: keep("3l/7d/4w") }, { db: keep("3l/30d/6m") }],
+  ["the end of a retention policy", { db: keep("7d") }, { db: backedUp }],
+  [
+    "further clients in an allow list",
+    { web: allow("10.0.0.0/8") },
+    { web: allow("10.0.0.0/8,1.2.3.4,1.4.0.0/24,2001:db8::/64") },
+  ],
   ["a narrower allow list", { web: allow("10.0.0.0/8") }, { web: allow("10.1.0.0/16") }],
   ["a protected URL that moves with its protection", { old: allow("10.0.0.0/8") }, { new: allow("10.0.0.0/8") }],
   [
@@ -185,6 +203,16 @@ test("refuses a database that is renamed together with its volume, even if the o
   expect(await refuse({ pg: pg("new") }, { Prune: false })).toEqual(["old"]);
   expect(await refuse({ other: "volume=files:/var/lib/postgresql/data" }, { Prune: false })).toEqual([]);
   expect(await refuse({ db: pg("old"), pg: pg("new") }, { Prune: false })).toEqual([]);
+});
+
+test("refuses the removal of a service only if data that stays in use loses its backups", async () => {
+  await cluster.deploy({ db: pg("data"), dump: "volume=data:/data skein.backup.to=offsite" });
+  const remove = (key: string) => () =>
+    cluster.world.mustRun({ kind: "removeService", id: cluster.getService(key).id, by: "admin" });
+  expect(remove("dump")).toThrow("skein.accept=backups:data");
+  remove("db")();
+  remove("dump")();
+  expect(cluster.world.state.serviceByName("shop_dump")).toBeUndefined();
 });
 
 test("accepts only the losses that the label names", async () => {

@@ -3,7 +3,7 @@ import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import { describeRemovedMembers } from "../../../model/service/members.ts";
 import { listLostAccess } from "./access.ts";
 import { listHiddenDirectories, listLostAnonymousVolumes } from "./anonymous-volumes.ts";
-import { listLostCopies } from "./copies.ts";
+import { listLostCopies, listShorterRetention } from "./copies.ts";
 import { listLostData } from "./data.ts";
 import { listDowngrades } from "./images.ts";
 import { listRevertedSecrets } from "./secrets.ts";
@@ -27,6 +27,7 @@ export function* listLosses(transition: Transition): Pausable<readonly Loss[]> {
     ...(yield* listLostAccess(transition)),
     ...(yield* flatMapPausably(changed, (change) => listCrossStackNames(transition, change))),
     ...listLostCopies(transition),
+    ...changed.flatMap(listShorterRetention),
     ...(yield* flatMapPausably(changed, listLostVariables)),
   ];
 }

@@ -2,6 +2,7 @@ import { complete } from "../../../base/pausable.ts";
 import type { CommandEnvelope } from "../../../model/cluster/command.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Context } from "../context.ts";
+import { listLostCopies } from "./copies.ts";
 import { passGate } from "./gate.ts";
 import { listLosses } from "./losses.ts";
 import { compareService } from "./transition.ts";
@@ -18,6 +19,8 @@ export function gateService(
 ): readonly string[] {
   const service = id === undefined ? undefined : draft.get("service", id);
   if (command.by === undefined || context.execute !== undefined || service === undefined) return [];
-  const losses = complete(listLosses(compareService(draft.base, draft, service)));
+  const transition = compareService(draft.base, draft, service);
+  // A removal names its service, and leaves the volumes. Only data that other services keep writing is at risk.
+  const losses = service.removedAt === undefined ? complete(listLosses(transition)) : listLostCopies(transition);
   return passGate(losses, { command, holder: "service", labels: [service.spec.Labels] });
 }

@@ -20,10 +20,14 @@ export interface ServiceTransition {
   readonly after: ConfiguredService | undefined;
 }
 
-/** Describes a write that creates or changes one service. `service` is the row in `after`. */
+/** Describes a write that creates, changes or removes one service. `service` is the row in `after`. */
 export function compareService(before: IndexedView, after: IndexedView, service: Service): Transition {
   const [old, updated] = [before.service(service.id), getRequestedService(service)];
-  const change = { name: updated.spec.Name, before: old && getRequestedService(old), after: updated };
+  const change = {
+    name: updated.spec.Name,
+    before: old && getRequestedService(old),
+    after: service.removedAt === undefined ? updated : undefined,
+  };
   const stack = updated.spec.Labels[stackLabel];
   // The other services matter only if they can take over data, and a stack can have thousands of them.
   const hasData = change.before !== undefined && mountsData(change.before.spec.TaskTemplate);
@@ -35,6 +39,6 @@ export function compareService(before: IndexedView, after: IndexedView, service:
     before,
     after,
     services: [change, ...others],
-    changed: change.before?.spec === updated.spec ? [] : [change],
+    changed: change.before?.spec === change.after?.spec ? [] : [change],
   };
 }
