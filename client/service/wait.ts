@@ -158,7 +158,6 @@ function reportCrashLoops({ terminal }: ClientContext, { views, states }: PollRe
         `For the full log, run: skein service logs --all ${name}\n`,
     );
   }
-  terminal.warn("To wait longer, for example for a slow database, set --timeout.\n");
   return 1;
 }
 
