@@ -146,7 +146,7 @@ describe("secrets and configs", () => {
     const { exitCode, stderr } = await deploy("shop");
     expect(exitCode).toBe(1);
     expect(stderr).toContain("compose.yaml:3:16 secrets.token: environment variable TOKEN is not set");
-    expect(stub.requests).toEqual([]);
+    expect(stub.writes()).toEqual([{ call: "POST /skein/v1/stacks/shop/failed-deploy" }]);
   });
 });
 

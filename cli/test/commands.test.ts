@@ -24,7 +24,7 @@ test.each([[[]], [["--dry-run"]]])("`stack deploy` rejects a Docker Swarm before
   stub.state.errorResponse = { pattern: /\/skein\//, status: 404, message: "page not found" };
   const { exitCode, stderr } = await run("stack", "deploy", ...flags, "-c", "counter.yml", "app");
   expect(stderr).toContain('is Docker Swarm, not Skein: use "docker stack deploy"');
-  expect([exitCode, stub.writes()]).toEqual([1, []]);
+  expect([exitCode, stub.writes().filter(({ call }) => !call.endsWith("/failed-deploy"))]).toEqual([1, []]);
 });
 
 describe("waiting for convergence", () => {

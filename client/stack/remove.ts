@@ -1,7 +1,7 @@
 import { everyLoss } from "../../base/loss-names.ts";
 import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
-import { type Api, ignoreNotFound } from "../api/api.ts";
+import { type Api, ignoreNotFound, type Query } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { orderRemovals } from "../compose/convert/removals.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
@@ -21,20 +21,27 @@ export async function removeStack(context: ClientContext, stack: string): Promis
   const { api, terminal } = context;
   if (mayBePreview(stack) && (await removePreview(context, stack))) return "removed";
   const seenIds = new Set<string>();
+  let query: Query = {};
   let failures: readonly string[] = [];
   for (let rounds = 0; ; rounds += 1) {
     const objects = await listStackObjects(api, stack);
     if (objects.length === 0 && rounds === 0) terminal.warn(`Nothing found in stack: ${stack}\n`);
     if (objects.length === 0) return "removed";
     // Docker Swarm does not have this route.
-    if (rounds === 0) await ignoreNotFound(api.post(`/skein/v1/stacks/${encodeURIComponent(stack)}/removal`));
+    if (rounds === 0) {
+      const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/removal`;
+      const accepted =
+        (await ignoreNotFound(api.post<{ Warnings?: readonly string[] } | undefined>(path)))?.Warnings ?? [];
+      // The losses of the whole stack include those of its single services.
+      if (accepted.length > 0) query = { accept: everyLoss };
+    }
     const hasNewObjects = objects.some(({ id }) => !seenIds.has(id));
     if (hasNewObjects && rounds === maxRounds) {
       terminal.warn(`Stack ${stack} was recreated by a concurrent deploy\n`);
       return "deployed";
     }
     if (!hasNewObjects) break;
-    failures = await removeAll(context, objects);
+    failures = await removeAll(context, objects, query);
     for (const { id } of objects) seenIds.add(id);
   }
   for (const failure of failures) terminal.warn(`${failure}\n`);
@@ -97,13 +104,13 @@ async function listStackObjects(api: Api, stack: string): Promise<readonly Stack
 async function removeAll(
   { api, terminal }: ClientContext,
   objects: readonly StackObject[],
+  query: Query,
 ): Promise<readonly string[]> {
   const failures: string[] = [];
   for (const { kind, id, name } of objects) {
     terminal.printLine(`Removing ${kind} ${name}`);
     try {
-      // The whole stack has passed the gate, so the order of its services does not matter.
-      await ignoreNotFound(api.delete(`/${kind}s/${id}`, kind === "service" ? { accept: everyLoss } : {}));
+      await ignoreNotFound(api.delete(`/${kind}s/${id}`, query));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       failures.push(`Failed to remove ${kind} ${id}: ${error.message}`);

@@ -50,7 +50,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/previews/{}  POST /skein/v1/previews/{}/restored  DELETE /skein/v1/previews/{}
     POST /skein/v1/stacks/{}/deploy  POST /skein/v1/stacks/{}/parts  POST /skein/v1/stacks/{}/rollback
     POST /skein/v1/stacks/{}/stop  POST /skein/v1/stacks/{}/start  POST /skein/v1/stacks/{}/restart
-    POST /skein/v1/stacks/{}/removal
+    POST /skein/v1/stacks/{}/removal  POST /skein/v1/stacks/{}/failed-deploy
     POST /networks/create           DELETE /networks/{}
     POST /secrets/create            POST /secrets/{}/update         DELETE /secrets/{}
     POST /configs/create            POST /configs/{}/update         DELETE /configs/{}
@@ -92,7 +92,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/alerts/{}/test
     GET /skein/v1/ingress      POST /skein/v1/ingress
     GET /skein/v1/backup       POST /skein/v1/restore        POST /skein/v1/reconnect     POST /skein/v1/resume
-    GET /skein/v1/managers
+    GET /skein/v1/managers     POST /skein/v1/secrets/{}/restore
     POST /skein/v1/backups/targets     POST /skein/v1/backups/targets/{}/update
     DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/prune   POST /skein/v1/services/{}/prune
     POST /skein/v1/backups/targets/{}/backup

@@ -1,5 +1,5 @@
 import { findBackupTarget } from "../../../model/backup/coverage.ts";
-import { coversRetention, formatRetention } from "../../../model/backup/retention.ts";
+import { coversRetention, defaultRetention, formatRetention } from "../../../model/backup/retention.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { type BackupPolicy, getBackupPolicy, selectBackupVolumes } from "../../../model/labels/features/backups.ts";
@@ -79,12 +79,16 @@ export function listLostCopies({ before: view, services, changed }: Transition):
   return [...Map.groupBy(losses, ({ Name }) => Name).values()].flatMap((same) => same.slice(0, 1));
 }
 
-/** The next backup applies the new retention policy to the existing backups. Without a policy, all backups stay. */
-export function listShorterRetention({ name, before, after }: ServiceTransition): readonly Loss[] {
-  const [old, next] = [before, after].map((service) => service && getBackupPolicy(service.spec));
-  if (old === undefined || next?.keep === undefined || old.target !== next.target) return [];
-  if (old.keep !== undefined && coversRetention(next.keep, old.keep)) return [];
-  const [from, to] = [old.keep === undefined ? "all backups" : formatRetention(old.keep), formatRetention(next.keep)];
+/** The next backup applies an explicit policy to all existing backups. The default applies only to backups made under it. */
+export function listShorterRetention(
+  { before: view }: Transition,
+  { name, before, after }: ServiceTransition,
+): readonly Loss[] {
+  const [old, next] = [before, after].map((service) => service && findPolicy(view, service.spec));
+  if (old === undefined || next?.keep === undefined) return [];
+  const { keep = defaultRetention } = old;
+  if (coversRetention(next.keep, keep)) return [];
+  const [from, to] = [formatRetention(keep), formatRetention(next.keep)];
   const Message = `service ${name} keeps only ${to} instead of ${from}, so its next backup deletes older backups: to prevent that, restore the setting (skein.backup.keep)`;
   return [{ Kind: "backups", Name: toLossName("backups", `${name}+${to}`), Service: name, Message }];
 }

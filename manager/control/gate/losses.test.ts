@@ -68,7 +68,7 @@ test.each<[string, StackFile, StackFile, string]>([
   ["one of two members", { db: `replicas=2 ${members}` }, { db: `replicas=1 ${members}` }, "majority:shop_db"],
   ["a shorter retention", { db: keep("7d/4w") }, { db: keep("14d") }, "backups:shop_db+14d"],
   ["a sparser retention", { db: keep("7d") }, { db: keep("6m") }, "backups:shop_db+6m"],
-  ["a first retention policy", { db: backedUp }, { db: keep("7d") }, "backups:shop_db+7d"],
+  ["a retention below the default", { db: backedUp }, { db: keep("7d") }, "backups:shop_db+7d"],
   ["a lower version of a database", { db: pg("data", "16.2") }, { db: pg("data", "15-alpine") }, "image:postgres:16.2"],
   ["a lower version under another name", { pg: pg("data") }, { db: pg("data", "9.6") }, "image:postgres:16"],
   ["the end of a standby copy", { db: `${pg("data")} skein.standby=1h` }, { db: pg("data") }, "standby:data"],
@@ -153,6 +153,7 @@ test.each<[string, StackFile, StackFile]>([
   ["a set that keeps its majority", { db: `replicas=3 ${members}` }, { db: `replicas=2 ${members}` }],
   ["a stopped set", { db: `replicas=3 ${members}` }, { db: `replicas=0 ${members}` }],
   ["a longer retention", { db: keep("3l/7d/4w") }, { db: keep("3l/30d/6m") }],
+  ["the default retention as a label", { db: backedUp }, { db: keep("7d/4w/6m") }],
   ["the end of a retention policy", { db: keep("7d") }, { db: backedUp }],
   [
     "further clients in an allow list",

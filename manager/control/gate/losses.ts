@@ -27,7 +27,7 @@ export function* listLosses(transition: Transition): Pausable<readonly Loss[]> {
     ...(yield* listLostAccess(transition)),
     ...(yield* flatMapPausably(changed, (change) => listCrossStackNames(transition, change))),
     ...listLostCopies(transition),
-    ...changed.flatMap(listShorterRetention),
+    ...changed.flatMap((change) => listShorterRetention(transition, change)),
     ...(yield* flatMapPausably(changed, listLostVariables)),
   ];
 }
