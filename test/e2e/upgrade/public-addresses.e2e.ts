@@ -24,7 +24,7 @@ afterAll(() => lab.down());
 
 async function sendRequest(): Promise<void> {
   const request = "timeout 5 wget -qO- http://server/cgi-bin/client?customer-data";
-  await expect.poll(() => inTask("caller", "m1", request), polling).toMatch(/^10\./);
+  await expect.poll(() => inTask("caller", "m1", request), polling).toMatch(/\b10\.\d+\./);
 }
 
 function listContainers(): Promise<string[]> {
