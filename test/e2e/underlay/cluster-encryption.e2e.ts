@@ -43,8 +43,8 @@ async function fetchBothWays(): Promise<void> {
     await expect.poll(() => onHost(host, `${curl} || true`), polling).toContain(secret);
 }
 
-async function expectEncrypted(work = fetchBothWays): Promise<void> {
-  const capture = await capturePackets("m1", work);
+async function expectEncrypted(work = fetchBothWays, host = "m1"): Promise<void> {
+  const capture = await capturePackets(host, work);
   expect(capture).toContain(".4790 > ");
   expect(capture).not.toContain(secret);
   expect(capture).not.toContain(".4789:");
@@ -122,7 +122,7 @@ test("autolock takes a manager's WireGuard key off its disk, and traffic resumes
     await onHost("m1", "ip address replace 203.0.113.1/24 dev eth0");
     await onHost("m1", `echo ${unlockKey} | docker -H ${lab.endpoint("m1")} swarm unlock`);
     await fetchBothWays();
-  });
+  }, "w1");
   expect(await listKeys()).toBe("");
   await on("m1", "swarm update --autolock=false");
   await expect.poll(listKeys, polling).toBe("key.json\nsecret");

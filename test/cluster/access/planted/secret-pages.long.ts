@@ -65,7 +65,6 @@ test.each(accessRoles)(
     });
     await tour.signIn(dashboard.link);
     for (const path of paths) await tour.showPages({ [path]: path });
-  
     expect(routePatterns.length).toBeGreaterThan(15);
     expect(routePatterns.filter((pattern) => ![...paths].some((path) => pattern.test(path)))).toEqual([]);
     cluster.expectNoLeak();
