@@ -147,6 +147,16 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: onlySkein(/^task-container .*: (Config\.StopTimeout|HostConfig\.MemoryReservation)$/),
   },
   {
+    subject: "`OomScoreAdj` of a task's container",
+    swarm: "absent",
+    skein: "-500 with data. If the host forbids negative scores, 500 without data.",
+    reason: "A node that runs out of memory kills tasks without data first.",
+    matches: anyOf(
+      values(/^task-container .*: HostConfig\.OomScoreAdj$/, "-500", undefined),
+      values(/^task-container .*: HostConfig\.OomScoreAdj$/, "500", undefined),
+    ),
+  },
+  {
     subject: "DNS lookup of a `--hostname` that several tasks use",
     swarm: "returns all of these tasks",
     skein: "returns only those on the client's node, or all if none runs there",
