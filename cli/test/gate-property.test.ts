@@ -64,6 +64,7 @@ function toLabels(stack: string, { allow, backup, standby }: State): Record<stri
   const settings = {
     "http.host": `${stack}.test`,
     "http.port": "80",
+    "min-available": "0",
     "http.allow": allow,
     "backup.to": backup,
     standby,
@@ -169,7 +170,7 @@ test.each(Object.entries(clients))(
     const property = fc.asyncProperty(anyState, anyState, fc.nat(), async (from, to, omitted) => {
       stacks += 1;
       const stack = `s${stacks}`;
-      expect(await write(stack, from, [])).toEqual([]);
+      expect(await write(stack, from, ["variable:PASSWORD"])).toEqual([]);
       const row = cluster.world.state.serviceByName(`${stack}_db`);
       const names = await write(stack, to, []);
       expect(names.map(toKind).sort()).toEqual(listExpected(from, to));

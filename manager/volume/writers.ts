@@ -228,21 +228,6 @@ export function getStartWarnings(view: View, spec: ServiceSpec): readonly string
     : [];
 }
 
-/** For the update of a single service. A stack revision reports every switch of data. */
-export function describeRenamedVolumes(view: View, spec: ServiceSpec, service: Service | undefined): readonly string[] {
-  if (switchLabel in spec.Labels) return [];
-  const before = service && getRequestedService(service).spec;
-  const oldMounts = Map.groupBy(before?.TaskTemplate.ContainerSpec.Mounts ?? [], ({ Target }) => Target);
-  const hasData = (source = ""): boolean =>
-    [...view.volumesNamed(source.replace(/\{\{\s*\.Task\.Slot\s*\}\}/g, "1"))].some(mayHoldLocalData);
-  return listWrittenMounts(spec).flatMap(({ Source = "", Target }) => {
-    const old = oldMounts.get(Target)?.[0]?.Source;
-    if (before === undefined || old === undefined || !hasData(old) || hasData(Source)) return [];
-    const [from, to] = [formatVolumeName(old, before), formatVolumeName(Source, spec)];
-    return `service ${spec.Name} starts with the empty volume ${to} at ${Target}, and its data stays in volume ${from}: to keep using that data, mount ${from} again (in a compose file, set the volume's "name")`;
-  });
-}
-
 /**
  * Returns at most one warning per volume. Services often share uploads, so a volume that does not look like a database's
  * is reported only if it already has data, and exactly one service has been writing to it.

@@ -2,7 +2,16 @@ import { SkeinError } from "../../base/error.ts";
 import { everyLoss, splitLossNames } from "../../base/loss-names.ts";
 import type { Labels } from "./meta.ts";
 
-export type LossKind = "data" | "image" | "secret" | "majority" | "access" | "backups" | "standby" | "variable";
+export type LossKind =
+  | "data"
+  | "image"
+  | "secret"
+  | "majority"
+  | "access"
+  | "backups"
+  | "standby"
+  | "variable"
+  | "setting";
 
 /** Something that a write would give up. The leader refuses the write unless the client accepts the loss. */
 export interface Loss {

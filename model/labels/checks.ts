@@ -126,3 +126,9 @@ function parseRetries(labels: Labels, label: string): number | undefined {
   if (/^[1-9]\d*$/.test(value) && Number(value) <= maxRetries) return Number(value);
   throw invalid(`label ${label}: "${value}" is not a number from 1 to ${maxRetries}`);
 }
+
+/** Whether the spec has a ready check or a health check. The managers cannot see a health check of the image. */
+export function hasReadinessSignal({ Labels, TaskTemplate }: ServiceSpec): boolean {
+  const [healthCheck = "NONE"] = TaskTemplate.ContainerSpec.Healthcheck?.Test ?? [];
+  return healthCheck !== "NONE" || probeKinds.some((kind) => getCheckLabel("ready", kind) in Labels);
+}

@@ -15,7 +15,7 @@ import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
-import { listPipelineWarnings, rejectUnreviewedCode } from "./pipeline-grant.ts";
+import { rejectPipelineClaims, rejectUnreviewedCode } from "./pipeline-grant.ts";
 import { endSessions } from "./session.ts";
 
 /** How long an expired grant is still listed. */
@@ -27,6 +27,7 @@ const renewedIdsMax = 20;
  * grants that expired long ago.
  */
 export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, context: Context): CommandResult {
+  rejectPipelineClaims(grant);
   rejectUnreviewedCode(grant);
   for (const old of [...draft.grants()]) {
     const expiresAt = getExpiry(old);
@@ -53,10 +54,7 @@ export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, contex
   const renewal = isRenewal && { renewedIds: [...(existing.renewedIds ?? []), existing.id].slice(-renewedIdsMax) };
   const use = expiresWhenUnused(grant) && { lastUsedAt: context.now };
   draft.put("grant", { ...use, ...grant, ...renewal, id, meta: newMeta(context.now) });
-  return {
-    id,
-    warnings: [...(existing === undefined ? [] : [formatReplacedWarning(existing)]), ...listPipelineWarnings(grant)],
-  };
+  return { id, warnings: existing === undefined ? [] : [formatReplacedWarning(existing)] };
 }
 
 /** Also ends the sessions of the grant. If `id` is a session, all sessions with the same name or `user` end. */

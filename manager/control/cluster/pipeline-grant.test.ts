@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseClaimRule } from "../../../model/parse/claim-rule.ts";
-import { listPipelineWarnings, rejectUnreviewedCode } from "./pipeline-grant.ts";
+import { rejectPipelineClaims, rejectUnreviewedCode } from "./pipeline-grant.ts";
 
 const provider = { issuer: "https://id.example.com", clientId: "skein" };
 
@@ -8,10 +8,10 @@ function parse(issuer, claims) {
   return parseClaimRule(Object.fromEntries(claims.split(" ").map((claim) => claim.split("="))), issuer, provider);
 }
 
-function warn(issuer, claims, stack = "shop") {
+function validate(issuer, claims, stack = "shop") {
   const grant = { name: "ci", role: "deploy", stacks: [stack], oidc: parse(issuer, claims) } as const;
   rejectUnreviewedCode(grant);
-  return listPipelineWarnings(grant);
+  rejectPipelineClaims(grant);
 }
 
 test.each([
@@ -22,7 +22,7 @@ test.each([
   ["github", "repository=acme/shop ref=refs/heads/main", "event_name=push"],
   ["gitlab", "project_id=20 ref=main", "ref_path=refs/heads/main"],
 ])("rejects a grant for production with the issuer %s and the claims %s", (issuer, claims, text) => {
-  expect(() => warn(issuer, claims)).toThrow(text);
+  expect(() => validate(issuer, claims)).toThrow(text);
 });
 
 test("rejects a privileged grant for previews, unless it is for reviewed code", () => {
@@ -32,10 +32,9 @@ test("rejects a privileged grant for previews, unless it is for reviewed code", 
   expect(check("repository=acme/shop ref=refs/heads/main event_name=push")).not.toThrow();
 });
 
-test("warns about a grant for people that has the claims of a pipeline", () => {
-  expect(warn(undefined, "repository=acme/shop ref=refs/heads/main")).toEqual([
-    expect.stringContaining("add --issuer"),
-  ]);
+test("rejects a grant for people that has the claims of a pipeline", () => {
+  expect(() => validate(undefined, "repository=acme/shop ref=refs/heads/main")).toThrow("add --issuer");
+  expect(() => validate(undefined, "repository_access=shop")).not.toThrow();
 });
 
 test.each([
@@ -47,8 +46,8 @@ test.each([
   ["gitlab", "project_id=20 ref_path=refs/heads/main", "shop"],
   ["gitlab", "project_id=20 ref=main ref_type=branch", "shop"],
   [undefined, "groups=developers", "shop"],
-])("accepts the issuer %s with the claims %s for %s without a warning", (issuer, claims, stack) => {
-  expect(warn(issuer, claims, stack)).toEqual([]);
+])("accepts the issuer %s with the claims %s for %s", (issuer, claims, stack) => {
+  expect(() => validate(issuer, claims, stack)).not.toThrow();
 });
 
 test.each([

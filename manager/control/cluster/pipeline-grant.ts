@@ -4,12 +4,16 @@ import { findUnreviewedCode } from "../../../model/cluster/unreviewed-code.ts";
 
 type PipelineGrant = Pick<Grant, "name" | "role" | "stacks" | "privileged" | "oidc">;
 
-/** Warns if a grant for people was probably meant for a pipeline. */
-export function listPipelineWarnings({ name, oidc }: PipelineGrant): readonly string[] {
-  if (oidc === undefined || oidc.isPipeline) return [];
-  return Object.keys(oidc.claims).some((claim) => /^(?:repository|project_path|ref)(?:_|$)/.test(claim))
-    ? [`the grant ${name} is for people who sign in at ${oidc.issuer}: for a pipeline, add --issuer`]
-    : [];
+const pipelineClaim = /^(?:repository(?:_id|_owner|_owner_id)?|project_path|ref(?:_path|_type|_protected)?)$/;
+
+/** Only a pipeline's token has these claims, so nobody could use the grant. */
+export function rejectPipelineClaims({ name, oidc }: PipelineGrant): void {
+  if (oidc === undefined || oidc.isPipeline) return;
+  const claim = Object.keys(oidc.claims).find((each) => pipelineClaim.test(each));
+  if (claim !== undefined)
+    throw invalid(
+      `the grant ${name} is for people who sign in at ${oidc.issuer}, but ${claim} is the claim of a pipeline: add --issuer`,
+    );
 }
 
 /** Throws if a grant lets code that has not been merged change more than previews. */

@@ -35,12 +35,9 @@ export function createNetwork(draft: Draft, requested: NetworkSpec, context: Con
   if (draft.stack(getOwner(spec.Labels))?.preview !== undefined && spec.IPAM.Config.some(({ Subnet }) => Subnet))
     throw invalid("IPAM.Config: a preview cannot have a fixed subnet, which production may need; omit the subnet");
   const [existing] = draft.find("network", "name", nameKey(spec.Name));
-  if (existing !== undefined && isSameStackObject(existing.spec, spec)) {
-    // A concurrent deploy created the network first. Leave it unchanged, because `stack deploy` never modifies an
-    // existing network.
-    const warning = `network ${spec.Name} already exists with different settings and was not changed`;
-    return { id: existing.id, warnings: isSame(existing.spec, spec) ? [] : [warning] };
-  }
+  // A concurrent deploy may have created the same network first. With other settings, the network is a duplicate.
+  if (existing !== undefined && isSameStackObject(existing.spec, spec) && isSame(existing.spec, spec))
+    return { id: existing.id, warnings: [] };
   rejectDuplicate(draft, spec);
   const used = context.networkAllocations ?? new NetworkAllocations([...draft.networks()]);
   if (localDrivers.includes(spec.Driver)) {

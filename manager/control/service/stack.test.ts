@@ -91,14 +91,11 @@ describe("creating an object that a concurrent deploy has already created", () =
     expect(results.filter((result) => !/^409 .*already exists$/.test(String(result)))).toEqual([]);
   });
 
-  test("leaves an existing network unchanged, as a sequential deploy would", () => {
+  test("rejects a network that a concurrent deploy has created with other settings", () => {
     const harness = new TestLeader();
-    const first = harness.mustRun({ kind: "createNetwork", spec: network }).results;
-    const second = harness.mustRun({ kind: "createNetwork", spec: { ...network, Internal: true } }).results;
-    expect(getWarnings(second)).toEqual(getWarnings(first));
-    expect(second).toMatchObject([
-      { warnings: [expect.stringContaining("with different settings and was not changed")] },
-    ]);
+    harness.mustRun({ kind: "createNetwork", spec: network });
+    const second = harness.turn([{ kind: "createNetwork", spec: { ...network, Internal: true } }]).results;
+    expect(getWarnings(second)).toEqual([expect.stringMatching(/^409 .*already exists$/)]);
     expect(harness.state.networkByName(network.Name)?.spec).toEqual(network);
   });
 

@@ -5,9 +5,14 @@ import { getTaskChecks } from "../../../model/task/checks.ts";
 import type { RowChange } from "../../assign/feature-assignments.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import type { ManagerFeature } from "../feature.ts";
+import { rejectUncheckedMembers } from "./spec-warnings.ts";
 
 export const managerFeature: ManagerFeature = {
   commands: {},
+  checkService: (_, spec, check) => {
+    rejectUncheckedMembers(spec, check);
+    return [];
+  },
   assignments: {
     extendTask(_, service, task, item) {
       const checks = service === undefined ? {} : getTaskChecks(service, task);

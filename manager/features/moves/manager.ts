@@ -1,5 +1,5 @@
 import { moveDataChannel } from "../../../model/volume/move-protocol.ts";
-import { describeRenamedVolumes, getWriterWarnings } from "../../volume/writers.ts";
+import { getWriterWarnings } from "../../volume/writers.ts";
 import { isRevisionStep, type ManagerFeature } from "../feature.ts";
 import { commands } from "./commands.ts";
 import { copyCommands } from "./copies/commands.ts";
@@ -8,13 +8,7 @@ import { authorizeMoveData } from "./move-channel.ts";
 
 export const managerFeature: ManagerFeature = {
   commands: { ...commands, ...copyCommands },
-  checkService: (draft, spec, check) =>
-    isRevisionStep(check)
-      ? []
-      : [
-          ...getWriterWarnings(draft, spec, check.service),
-          ...(check.beforeRevision === undefined ? describeRenamedVolumes(draft, spec, check.service) : []),
-        ],
+  checkService: (draft, spec, check) => (isRevisionStep(check) ? [] : getWriterWarnings(draft, spec, check.service)),
   createControllers: (port) => [createMoveController(port)],
   channels: { [moveDataChannel]: authorizeMoveData },
 };

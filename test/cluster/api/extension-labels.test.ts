@@ -118,7 +118,7 @@ test.each([{ deploy: extension }, { "x-skien": extension["x-skein"] }])("rejects
   await expect(deploy("skein", web)).rejects.toThrow("write x-skein directly under the service");
 });
 
-test("names a removed release command, but rejects its removal when the file has a stray key", async () => {
+test("rejects the removal of a release command, also when the file has a stray key", async () => {
   const settings = { release: { command: "migrate" } };
   await deploy("skein", { "x-skein": settings });
   await expect(deploy("skein", { "x-skien": settings })).rejects.toThrow("write x-skein directly");
@@ -126,7 +126,7 @@ test("names a removed release command, but rejects its removal when the file has
   writeFileSync(`${cluster.directory}/compose.yml`, "services: { web: { image: busybox } }");
   const line = `stack deploy --detach --resolve-image never -c compose.yml ${stack}`;
   expect((await run("skein", `${line} --dry-run`)).stdout).toContain("removes release command");
-  expect((await run("skein", line)).stderr).toContain(`Removing release command from service ${stack}_web`);
+  await expect(run("skein", line)).rejects.toThrow(`service ${stack}_web loses its release command`);
 });
 
 test("warns that the name of a pruned service stays reserved on a shared network", async () => {

@@ -5,6 +5,7 @@ import { listUnaccepted, passGate } from "../../../control/gate/gate.ts";
 import { listLosses } from "../../../control/gate/losses.ts";
 import { listReplacedData } from "../../../control/gate/replaced-services.ts";
 import type { Transition } from "../warnings/transition.ts";
+import { listOmissions } from "./omissions.ts";
 
 interface GateResult {
   readonly losses: readonly Loss[];
@@ -20,7 +21,8 @@ export function* gateDeploy(
 ): Pausable<GateResult> {
   const isPreview = transition.before.stack(transition.stack)?.preview !== undefined;
   // A preview's data is disposable, but its URLs are public.
-  const losses = [...(yield* listLosses(transition)), ...listReplacedData(transition, unlisted)].filter(
+  const omissions = command.rollbackTo === undefined ? listOmissions(transition) : [];
+  const losses = [...(yield* listLosses(transition)), ...listReplacedData(transition, unlisted), ...omissions].filter(
     ({ Kind }) => !isPreview || Kind === "access" || Kind === "variable",
   );
   // A rollback is never refused, and environment variables are part of the code that it returns.

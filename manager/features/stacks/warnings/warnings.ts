@@ -7,7 +7,7 @@ import { checkWithFeatures } from "../../../control/service/service.ts";
 import { createDraft } from "../../../store/draft.ts";
 import { listLeftServices } from "./left-services.ts";
 import { listOverwrittenChanges } from "./manual-changes.ts";
-import { listLostSettings } from "./settings.ts";
+import { listRemovedRoutes } from "./removed-routes.ts";
 import type { Transition } from "./transition.ts";
 
 /**
@@ -26,7 +26,7 @@ export function* listWarnings(
 ): Pausable<{ readonly warnings: readonly string[]; readonly notes: readonly string[] }> {
   const overwritten = yield* listOverwrittenChanges(transition, losses);
   const warnings = [
-    ...(yield* listLostSettings(transition)),
+    ...(yield* listRemovedRoutes(transition)),
     ...overwritten.flatMap(({ text, isNote }) => (isNote ? [] : text)),
     ...withoutMirrored(
       yield* flatMapPausably(transition.changed, (service) =>

@@ -6,12 +6,10 @@ import type { Transition } from "./transition.ts";
 /** A service can have 3,200 URLs, which would bury the other warnings. */
 const namedRoutesMax = 20;
 
-/** Names the routes, checks and release commands that the stack loses. The gate lists backups and standby copies. */
-export function* listLostSettings({ services, changed }: Transition): Pausable<readonly string[]> {
+/** Names the routes that the stack loses. Taking a site offline can be an emergency fix, so it needs no confirmation. */
+export function* listRemovedRoutes({ services, changed }: Transition): Pausable<readonly string[]> {
   const removals = yield* flatMapPausably(changed, ({ name, before, after }) =>
-    before === undefined
-      ? []
-      : [{ name, after, removed: listRemovedSettings(before.spec.Labels, after?.spec.Labels ?? {}) }],
+    before === undefined ? [] : [{ name, removed: listRemovedSettings(before.spec.Labels, after?.spec.Labels ?? {}) }],
   );
   // Another service can take over a URL. A stack can have a million URLs, so only the removed URLs are collected.
   const unserved = new Set<string>();
@@ -23,15 +21,12 @@ export function* listLostSettings({ services, changed }: Transition): Pausable<r
     for (const setting of listSettings(spec.Labels)) unserved.delete(setting);
     yield;
   }
-  return yield* flatMapPausably(removals, ({ name, after, removed }) =>
-    [
-      ...summarize(
-        removed.filter((setting) => unserved.has(setting)),
-        namedRoutesMax,
-        (count) => `${count} more routes`,
-      ),
-      ...(after === undefined ? [] : removed.filter((setting) => !/^(route |backups|standby)/.test(setting))),
-    ].map((setting) => `Removing ${setting} from service ${name}`),
+  return yield* flatMapPausably(removals, ({ name, removed }) =>
+    summarize(
+      removed.filter((setting) => unserved.has(setting)),
+      namedRoutesMax,
+      (count) => `${count} more routes`,
+    ).map((setting) => `Removing ${setting} from service ${name}`),
   );
 }
 
