@@ -66,7 +66,7 @@ export function pushImage(context: Context, request: PushRequest): Promise<PushR
     const body: PushImageRequest = { Name: name, Configs: configs.map(({ content }) => content.toString("base64")) };
     const query = { stack, ...(request.defersTag === true && { deferTag: "true" }) };
     const pushResponse = await api.post<PushImageResponse>("/skein/v1/images", { query, body });
-    for (const warning of pushResponse.Warnings) terminal.warn(`warning: ${warning}\n`);
+    for (const warning of pushResponse.Warnings) terminal.warn(`note: ${warning}\n`);
     const transferSummary = `sent ${missingDiffIds.length} of ${diffIds.length} layers, ${formatBytes(bytes)}`;
     terminal.printLine(
       `Pushed ${name} to ${pushResponse.Nodes.join(", ")}: ${transferSummary} (digest: ${pushResponse.Digest})`,

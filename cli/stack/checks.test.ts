@@ -30,19 +30,31 @@ function readState(): string {
 }
 
 const withWeb = (web: object = {}) => ({ services: { web: { image: "web:1", ...web } } });
-const withVolume = (data: object) => ({ ...withWeb({ volumes: ["data:/data"] }), volumes: { data } });
+const withVolume = (data: object, mode = "rw") => ({
+  ...withWeb({ volumes: [`data:/data:${mode}`] }),
+  volumes: { data },
+});
 const withConfig = (content: string) => ({
   ...withWeb({ configs: ["site"] }),
   configs: { site: { name: "site", content } },
 });
 
 describe("a volume with a fixed name", () => {
-  test("gets a warning that names the other stack", async () => {
+  test("is rejected for a second stack that would write to it", async () => {
     expect((await deploy("prod", withVolume({ name: "data" }))).stderr).toBe("");
-    for (const flags of [["--dry-run"], [], []]) {
+    const before = readState();
+    for (const flags of [["--dry-run"], []]) {
       const stderr = expect.stringMatching(/volume data is also used by stack prod: .*"external: true"/);
-      expect(await deploy("stage", withVolume({ name: "data" }), ...flags)).toMatchObject({ exitCode: 0, stderr });
+      expect(await deploy("stage", withVolume({ name: "data" }), ...flags)).toMatchObject({ exitCode: 1, stderr });
     }
+    expect(readState()).toBe(before);
+  });
+
+  test("gets only a warning in a stack that reads it, or that already uses it", async () => {
+    await deploy("prod", withVolume({ name: "data" }));
+    const outcome = { exitCode: 0, stderr: expect.stringMatching(/^warning: volume data is also used by stack/) };
+    expect(await deploy("stage", withVolume({ name: "data" }, "ro"))).toMatchObject(outcome);
+    expect(await deploy("prod", withVolume({ name: "data" }))).toMatchObject(outcome);
   });
 
   test("gets no warning in either stack when the second stack declares it as external", async () => {
@@ -52,7 +64,7 @@ describe("a volume with a fixed name", () => {
     expect((await deploy("prod", withVolume({ name: "data" }))).stderr).not.toContain("also used by stack");
   });
 
-  test("gets a warning when the first stack has declared it as external", async () => {
+  test("is rejected when the first stack has declared it as external", async () => {
     for (const line of ["store m1", "holds m1 data"]) cluster.play(line);
     await deploy("prod", withVolume({ external: true }));
     expect((await deploy("stage", withVolume({ name: "data" }))).stderr).toContain("also used by stack prod");
@@ -78,7 +90,7 @@ test.each([
 describe("--strict", () => {
   test.each([
     ["the file", withWeb({ tmpfs: "/a:x" })],
-    ["a shared volume", withVolume({ name: "data" })],
+    ["a shared volume", withVolume({ name: "data" }, "ro")],
     ["another stack's config", withConfig("live")],
   ])("changes nothing after a warning about %s", async (_, file) => {
     await deploy("prod", file);

@@ -179,20 +179,22 @@ test("refuses a deploy in which a service loses the mount that has its data", as
 });
 
 test.each([
-  [{ replicas: 2 }, {}, false],
-  [{ replicas: 2, placement: { max_replicas_per_node: 1 } }, {}, true],
-  [{}, { driver_opts: { type: "tmpfs", device: "tmpfs" } }, true],
-  [{}, {}, false],
-  [{ replicas: 2 }, { driver_opts: { type: "nfs" } }, false],
-  [{ replicas: 2, placement: { constraints: ["node.hostname == w1"] } }, {}, false],
-])("a reader with %j of the shared volume %j gets a warning: %s", async (settings, data, isReported) => {
+  [{ replicas: 2 }, {}, ""],
+  [{ replicas: 2, placement: { max_replicas_per_node: 1 } }, {}, "nothing was deployed"],
+  [{ replicas: 2, placement: { max_replicas_per_node: 1 }, labels: ["skein.volume-affinity=off"] }, {}, ""],
+  [{ mode: "global" }, {}, "warning"],
+  [{}, { driver_opts: { type: "tmpfs", device: "tmpfs" } }, "warning"],
+  [{}, {}, ""],
+  [{ replicas: 2 }, { driver_opts: { type: "nfs" } }, ""],
+  [{ replicas: 2, placement: { constraints: ["node.hostname == w1"] } }, {}, ""],
+])("a reader with %j of the shared volume %j gets the response %j", async (settings, data, start) => {
   cluster.play("nodes w1");
   const web = { image: "b", volumes: ["data:/a:ro"], deploy: settings };
   const { stderr } = await tryDeploy({
     services: { app: { image: "a", volumes: ["data:/a"] }, web },
     volumes: { data },
   });
-  expect(stderr).toMatch(isReported ? /gets an empty copy/ : /^$/);
+  expect(stderr).toMatch(start === "" ? /^$/ : new RegExp(`^${start}.*gets an empty copy`));
 });
 
 test.each([
@@ -211,15 +213,15 @@ test("names the stack that owns a network with a fixed name", async () => {
   expect(stderr).toMatch(/fixed already exists in stack shop: .*external/);
 });
 
-test("warns if name or env_file keeps --env-file from selecting staging", async () => {
+test("warns if env_file keeps --env-file from selecting staging", async () => {
   writeFileSync(`${directory}/.env`, "A=production");
   writeFileSync(`${directory}/staging.env`, "COMPOSE_PROJECT_NAME=staging");
   const deployStaging = (file: object): Promise<Outcome> => {
     writeFileSync(`${directory}/compose.yml`, JSON.stringify(file));
     return run("stack", "deploy", "-d", "--strict", "--resolve-image=never", "--env-file=staging.env");
   };
-  const { stderr } = await deployStaging({ name: "shop", services: { db: { image: "a", env_file: ".env" } } });
-  expect(stderr).toMatch(/COMPOSE_PROJECT_NAME is staging.*still get the values in \.env/s);
+  const { stderr } = await deployStaging({ services: { db: { image: "a", env_file: ".env" } } });
+  expect(stderr).toMatch(/still get the values in \.env/);
   await deployStaging({ services: { db: { image: "a" } } });
   expect([...cluster.world.state.services()].map(({ spec }) => spec.Name)).toEqual(["staging_db"]);
 });

@@ -20,7 +20,7 @@ export const composeFlags = {
     },
   ),
   "env-file": stringListFlag(
-    "Read environment variables from this file instead of .env; later files override earlier files",
+    "Read environment variables from this file instead of .env; later files override earlier files (default $COMPOSE_ENV_FILES)",
   ),
   profile: stringListFlag('Enable a profile, or "*" for all profiles (default $COMPOSE_PROFILES)', {
     placeholder: "string",
@@ -59,14 +59,13 @@ export async function loadFiles(
     files.push({ name: name === "-" ? "stdin" : name, path, text });
   }
   // An --env-file may be a pipe, which can be read only once.
-  const { variables, warnings } =
+  const { variables, warnings, envFiles } =
     found !== undefined && values["env-file"].length > 0 ? found : loadVariables(projectDirectory, context, values);
   onRead?.(
     files.map(({ text }) => text),
     variables,
   );
   const profiles = values.profile.length > 0 ? values.profile : [variables["COMPOSE_PROFILES"] ?? ""];
-  const envFiles = values["env-file"].map((name) => resolve(directory, name));
   const defaultEnvFile = join(projectDirectory, ".env");
   const request = {
     files,
@@ -98,14 +97,16 @@ function withPreviewFile(names: readonly string[], directory: string, projectDir
 }
 
 /**
- * Returns the variables from --env-file (or the directory's .env by default), overridden by the caller's environment.
+ * Returns the variables from --env-file, COMPOSE_ENV_FILES or else the directory's .env, overridden by the caller's
+ * environment.
  */
 function loadVariables(
   projectDirectory: string,
   { directory, environment }: FileContext,
   values: FlagValues<typeof composeFlags>,
 ) {
-  const input = values["env-file"];
+  const fromVariable = environment["COMPOSE_ENV_FILES"]?.split(",").filter(Boolean) ?? [];
+  const input = values["env-file"].length > 0 ? values["env-file"] : fromVariable;
   const paths = input.length === 0 ? [join(projectDirectory, ".env")] : input.map((name) => resolve(directory, name));
   const files = paths.map((path) => {
     const name = relative(directory, path);
@@ -114,13 +115,11 @@ function loadVariables(
     return { name, text: text ?? "" };
   });
   const warnings: string[] = [];
-  if (input.length === 0 && environment["COMPOSE_ENV_FILES"])
-    warnings.push("COMPOSE_ENV_FILES is ignored: use --env-file");
   const variables: Variables = {
     ...parseDotenv(files, { variables: environment, warnings, budget: createParseBudget() }),
     ...environment,
   };
-  return { variables, warnings };
+  return { variables, warnings, envFiles: paths };
 }
 
 const defaultFileNames = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];

@@ -124,7 +124,7 @@ const apps: Record<string, { compose: string; files?: Record<string, string> }> 
   read("client/compose/test/examples/apps.yml"),
 );
 
-test.each(Object.entries(apps))("ordinary changes to %s add no warning", { timeout: 60_000 }, async (_, app) => {
+test.each(Object.entries(apps))("ordinary changes to %s print no warning", { timeout: 60_000 }, async (_, app) => {
   for (const [path, text] of Object.entries(app.files ?? {})) {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), text);
@@ -136,7 +136,6 @@ test.each(Object.entries(apps))("ordinary changes to %s add no warning", { timeo
     [`services.${key}.image`, "registry.example/app:9999"],
     [`services.${key}.stop_grace_period`, "45s"],
   ];
-  for (const change of changes) expect(await apply(file, "app", change)).toBe(first);
-  // Two of the files have a key that services do not support.
-  expect(first).toMatch(/^(warning: .*(mac_address|domainname): ignored.*\n)?$/);
+  for (const change of changes) expect(await apply(file, "app", change)).toBe("");
+  expect(first).toBe("");
 });

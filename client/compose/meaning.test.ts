@@ -125,13 +125,14 @@ describe("route options", () => {
     });
   });
 
-  test.each([
-    ["sso/ping", 1],
-    ["sso/api/health", 1],
-    ["sso/api/authz/forward-auth", 0],
-    ["ping/", 0],
-  ])("forward-auth: %s gets %i warnings about a public endpoint", (target, count) => {
-    expect(load(route(`forward-auth: ${target}`), { USERS: "a:b" }).warnings).toHaveLength(count);
+  const loadForwardAuth = (target: string) => load(route(`forward-auth: ${target}`), { USERS: "a:b" });
+
+  test.each(["sso/ping", "sso/api/health"])("rejects forward-auth: %s, which is a public endpoint", (target) => {
+    expect(() => loadForwardAuth(target)).toThrow("leaves the route public");
+  });
+
+  test.each(["sso/api/authz/forward-auth", "ping/"])("accepts forward-auth: %s", (target) => {
+    expect(loadForwardAuth(target).warnings).toEqual([]);
   });
 
   test("a missing secret is an error while a route uses it", () => {
@@ -182,8 +183,9 @@ describe("messages", () => {
   test.each([
     [web("container_name: db", "  db: { image: a }"), "also a name of service db"],
     [web("container_name: a", "networks: { default: { external: true } }"), "does not resolve on the external network"],
-  ])("explain why a container_name will not resolve (case %#)", (file, warning) => {
-    expect(load(file).warnings).toEqual([expect.stringContaining(warning)]);
+  ])("explain why a container_name will not resolve (case %#)", (file, text) => {
+    const { warnings, notes } = load(file);
+    expect([...warnings, ...notes]).toEqual([expect.stringContaining(text)]);
   });
 });
 

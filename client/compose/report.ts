@@ -7,7 +7,7 @@ export function listWarnings(diagnostics: Diagnostics): readonly string[] {
   return summarizeSeries(groupByCause(diagnostics.warnings, diagnostics));
 }
 
-/** The warnings that a large project gets for dozens of variables or files. Each pattern captures the variable or file. */
+/** The messages that a large project gets for dozens of variables or files. Each pattern captures the variable or file. */
 const seriesPatterns: readonly RegExp[] = [
   /: the "(\w+)" variable is not set\. Defaulting to a blank string\.(?! Use)/,
   /: (\S+) is uploaded, and is read-only/,
@@ -25,10 +25,13 @@ function summarizeSeries(lines: readonly string[]): readonly string[] {
   }, lines);
 }
 
-/** Returns at most one line. */
-export function listNotes({ harmless }: Diagnostics): readonly string[] {
-  const settings = [...new Set(harmless.map(({ message }) => message))].sort();
-  return settings.length === 0 ? [] : [`these settings have no effect in a stack: ${settings.join(", ")}`];
+/** The ignored settings share one line. */
+export function listNotes(diagnostics: Diagnostics): readonly string[] {
+  const settings = [...new Set(diagnostics.harmless.map(({ message }) => message))].sort();
+  return [
+    ...(settings.length === 0 ? [] : [`these settings have no effect in a stack: ${settings.join(", ")}`]),
+    ...summarizeSeries(groupByCause(diagnostics.notes, diagnostics)),
+  ];
 }
 
 export function listErrors(diagnostics: Diagnostics): readonly string[] {

@@ -44,6 +44,7 @@ interface Finding {
 export interface Diagnostics {
   readonly errors: string[];
   readonly warnings: string[];
+  readonly notes: string[];
   /** The errors and warnings that have a location, keyed by their text. */
   readonly findings: Map<string, Finding>;
   /** The settings that a stack can do without. Each `message` is the name of a setting. */
@@ -68,6 +69,7 @@ export function createDiagnostics(): Diagnostics {
   return {
     errors: [],
     warnings: [],
+    notes: [],
     findings: new Map(),
     harmless: [],
     bases: new Map(),
@@ -148,6 +150,11 @@ export function fail(location: SourceLocation, message: string): never {
 /** Records a warning about a setting that has no effect or an unexpected effect. */
 export function warn(location: SourceLocation, message: string): void {
   if (location.source.warnings.length < maxMessages) location.source.warnings.push(recordFinding(location, message));
+}
+
+/** Records a remark that needs no attention, and that --strict accepts. */
+export function note(location: SourceLocation, message: string): void {
+  if (location.source.notes.length < maxMessages) location.source.notes.push(recordFinding(location, message));
 }
 
 /** Records a setting whose omission needs no attention. All such settings share one line of output. */

@@ -1,13 +1,18 @@
 import type { Info, Service } from "../../model/api/responses.ts";
+import { volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
 import type { Api } from "../api/api.ts";
 import type { Mount, ServiceSpec } from "../api/service-spec.ts";
 import { listLocalMounts } from "../compose/convert/local-mounts.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
 import { isExternal } from "../compose/schema/parsers.ts";
+import { CliError } from "../error.ts";
 import { escapeLine } from "../text/escape.ts";
 import type { Deployment } from "./request.ts";
 
-/** Warns about data that has no stack prefix, and that two stacks from one file would therefore share. */
+/**
+ * Warns about data that has no stack prefix, and that two stacks from one file would therefore share. Throws if the stack
+ * would begin to write to such a volume.
+ */
 export async function listSharedVolumeWarnings(api: Api, deployment: Deployment): Promise<readonly string[]> {
   const { stack, compose, services, preview } = deployment;
   // The managers reject such data in a preview, and name another fix.
@@ -43,15 +48,19 @@ export async function listSharedVolumeWarnings(api: Api, deployment: Deployment)
           "path",
           "set the path from a variable, which must keep its value for the stack that owns the data, or write an absolute path to share it",
         ];
-    return escapeLine(
-      `warning: ${kind} ${source} is also used by stack ${[...new Set(others)].sort().join(", ")}: ${fix}`,
+    const text = escapeLine(
+      `${kind} ${source} is also used by stack ${[...new Set(others)].sort().join(", ")}: ${fix}`,
     );
+    const isWritten = mounted.some(({ Source, ReadOnly }) => Source === source && ReadOnly !== true);
+    if (kind === "volume" && isNew && isWritten) throw new CliError(`nothing was deployed, because ${text}`);
+    return `warning: ${text}`;
   });
 }
 
 /**
  * Warns if services begin to share a volume, but their tasks can spread over several nodes. Volume affinity does not
- * keep tasks together that have a rule to spread, and ignores a volume in memory.
+ * keep tasks together that have a rule to spread, and ignores a volume in memory. Throws if a rule to spread would split
+ * stored files. A global service often only collects the files on its own node.
  */
 export async function listSplitVolumeWarnings(api: Api, { services }: Deployment): Promise<readonly string[]> {
   const uses = services.flatMap(({ spec, before }) =>
@@ -63,19 +72,30 @@ export async function listSplitVolumeWarnings(api: Api, { services }: Deployment
         isNew: listMounts(before?.Spec).every(({ Source }) => Source !== mount.Source),
       })),
   );
-  const warnings = [...Map.groupBy(uses, ({ mount }) => mount.Source)].flatMap(([name, users]) => {
+  const splits = [...Map.groupBy(uses, ({ mount }) => mount.Source)].flatMap(([name, users]) => {
     const names = [...new Set(users.map(({ spec }) => spec.Name))];
     // Global services share a volume on each node.
     if (names.length < 2 || users.every(({ spec }) => spec.Mode.Global) || !users.some(({ isNew }) => isNew)) return [];
-    if (!users.some(({ spec, mount }) => mayGetOwnCopy(spec, mount))) return [];
-    return escapeLine(
-      `warning: services ${names.join(", ")} share volume ${name}, but a task on another node gets an empty copy: pin them to one node with a node.hostname constraint, or use network storage`,
+    const split = users.filter(({ spec, mount }) => mayGetOwnCopy(spec, mount));
+    if (split.length === 0) return [];
+    const text = escapeLine(
+      `services ${names.join(", ")} share volume ${name}, but a task on another node gets an empty copy: pin them to one node with a node.hostname constraint, or use network storage. If each node may have its own copy, set the label ${volumeAffinityLabel}=off on ${split[0]?.spec.Name}`,
     );
+    const isStored = split.every(({ mount }) => mount.VolumeOptions?.DriverConfig?.Options?.["type"] === undefined);
+    // Services that all spread, such as Redis and its Sentinels, expect a copy on each node.
+    return {
+      text,
+      isHarmful: isStored && split.length < users.length && split.some(({ spec }) => spec.Mode.Global === undefined),
+    };
   });
-  return warnings.length === 0 || (await api.get<Info>("/info")).Swarm.Nodes === 1 ? [] : warnings;
+  if (splits.length === 0 || (await api.get<Info>("/info")).Swarm.Nodes === 1) return [];
+  const harmful = splits.find(({ isHarmful }) => isHarmful);
+  if (harmful !== undefined) throw new CliError(`nothing was deployed, because ${harmful.text}`);
+  return splits.map(({ text }) => `warning: ${text}`);
 }
 
-function mayGetOwnCopy({ Mode, TaskTemplate }: ServiceSpec, { VolumeOptions }: Mount): boolean {
+function mayGetOwnCopy({ Labels, Mode, TaskTemplate }: ServiceSpec, { VolumeOptions }: Mount): boolean {
+  if (Labels[volumeAffinityLabel] === "off") return false;
   const isPinned = TaskTemplate.Placement?.Constraints?.some((text) =>
     /node\.(hostname|id|labels\S+?)\s*==/.test(text),
   );

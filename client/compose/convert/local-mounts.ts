@@ -2,11 +2,11 @@ import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
 import { CliError } from "../../error.ts";
 import { compareStrings } from "../../text/strings.ts";
 import type { LoadResult } from "../load/loader.ts";
-import { listWarnings } from "../report.ts";
+import { listNotes, listWarnings } from "../report.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import type { FileObject } from "../schema/secret-config.ts";
 import type { Volume } from "../schema/volume.ts";
-import { addError, findLocation, type SourceLocation, warn } from "../source-location.ts";
+import { addError, findLocation, note, type SourceLocation, warn } from "../source-location.ts";
 import { formatFixes, selectFixes } from "./mount-advice.ts";
 import { withMountedFilesDigest } from "./mounted-files.ts";
 import { type ProjectFiles, planUpload, type Upload } from "./uploads.ts";
@@ -83,6 +83,7 @@ export function convertLocalMounts(loaded: LoadResult, options: LocalMountOption
       ...(Object.keys(secrets).length > 0 && { secrets }),
     },
     warnings: listWarnings(diagnostics),
+    notes: listNotes(diagnostics),
   };
 }
 
@@ -146,9 +147,10 @@ function reportOutcomes(
       refuse(location, `${localSource} ${outcome.message}, and the nodes cannot mount it. ${fixes}`);
     } else {
       for (const warning of outcome.warnings) warn(location, warning);
+      for (const text of outcome.notes) note(location, text);
       // A user who fixes a refused mount should not also move the mounts that work to the nodes.
-      if (isRefused && outcome.warnings.length === 0)
-        warn(location, `${localSource} needs no change: it will be uploaded`);
+      if (isRefused && outcome.warnings.length + outcome.notes.length === 0)
+        note(location, `${localSource} needs no change: it will be uploaded`);
     }
   }
 }

@@ -40,6 +40,7 @@ export interface Upload {
   /** For a directory, an empty tmpfs that hides the image's files as the bind mount would. */
   readonly volumes: readonly Volume[];
   readonly warnings: readonly string[];
+  readonly notes: readonly string[];
   readonly files: readonly ProjectFile[];
 }
 
@@ -89,7 +90,7 @@ export function planUpload(volume: Volume, context: UploadContext): Upload {
   return {
     ...upload,
     volumes: [{ type: "tmpfs", target, read_only: true, tmpfs: { mode: 0o755 } }],
-    warnings: files.length === 0 ? [`${localSource} has no files, so ${target} will be empty`] : upload.warnings,
+    notes: files.length === 0 ? [`${localSource} has no files, so ${target} will be empty`] : [],
   };
 }
 
@@ -110,8 +111,8 @@ function planFile(
   if (bytes.length === 0) throw new UploadError("data file", "is an empty writable file");
   if (bytes.includes(0))
     throw new UploadError(assetPattern.test(file.path) ? "asset file" : "data file", "is a writable binary file");
-  const warning = `${getDisplayPath(file, context)} is uploaded, and is read-only in the container: add :ro to confirm this`;
-  return { ...upload, warnings: [warning, ...upload.warnings] };
+  const note = `${getDisplayPath(file, context)} is uploaded, and is read-only in the container: add :ro to confirm this`;
+  return { ...upload, notes: [note] };
 }
 
 const assetPattern = /\.(png|jpe?g|gif|ico|webp|woff2?|ttf|jar|so|gz|zip)$/i;
@@ -184,6 +185,7 @@ function toUpload(files: readonly TargetedFile[], context: UploadContext): Uploa
     volumes: [],
     files: files.map(({ file }) => file),
     warnings: items.flatMap(({ bytes, path }) => listContentWarnings(path, new TextDecoder().decode(bytes))),
+    notes: [],
   };
 }
 

@@ -13,6 +13,7 @@ import { isUnsupportedKeyError } from "../schema/keys.ts";
 import { selectPublishablePorts } from "../schema/port.ts";
 import { hasDisabledOptions, omitDisabledOptions } from "../schema/skein-keys.ts";
 import {
+  addError,
   createDiagnostics,
   type Diagnostics,
   findLocation,
@@ -53,7 +54,7 @@ export interface LoadResult {
   /** Services that are defined in the files but belong to inactive profiles. */
   readonly disabled: readonly string[];
   readonly warnings: readonly string[];
-  /** The summary of the ignored settings that need no attention. */
+  /** The remarks that need no attention. */
   readonly notes: readonly string[];
   /** The file's `name`, if the stack's name is a normalized form of it. */
   readonly writtenName?: string;
@@ -144,7 +145,8 @@ interface StackName {
   readonly written?: string;
 }
 
-/** Docker Compose prefers the variable to the files. That would move the deploys of an existing stack to a new stack. */
+/** Docker Compose prefers the variable to the files. That would move the deploys of an existing stack to a new stack,
+ * and the file's name could send a staging deploy to production. */
 function selectStackName(files: readonly ParsedFile[], { variables }: ComposeInput): StackName {
   const variable = variables["COMPOSE_PROJECT_NAME"] || undefined;
   const named = files
@@ -158,9 +160,9 @@ function selectStackName(files: readonly ParsedFile[], { variables }: ComposeInp
       .replace(/[^a-z0-9_-]/g, "")
       .replace(/^[_-]+/, "") || named.name;
   if (variable !== undefined && variable !== name)
-    warn(
+    addError(
       { path: ["name"], source: named.source },
-      `the stack is ${name}, although COMPOSE_PROJECT_NAME is ${variable}: pass the stack name to "skein stack deploy", or remove this key`,
+      `the stack could be ${name} or ${variable}, which is the value of COMPOSE_PROJECT_NAME: pass the stack name to "skein stack deploy", or remove this key`,
     );
   return { name, written: named.name };
 }

@@ -29,8 +29,9 @@ export function discardInactiveFindings(diagnostics: Diagnostics, { services, di
   // A mistake in `profiles` may be the reason why the service is inactive.
   const isRelevant = ([section, name, key]: Path): boolean =>
     section !== "services" || key === "profiles" || active.has(String(name)) || !inactive.has(String(name));
-  const { errors, warnings, harmless, findings } = diagnostics;
-  for (const texts of [errors, warnings]) retain(texts, (text) => isRelevant(findings.get(text)?.location.path ?? []));
+  const { errors, warnings, notes, harmless, findings } = diagnostics;
+  for (const texts of [errors, warnings, notes])
+    retain(texts, (text) => isRelevant(findings.get(text)?.location.path ?? []));
   retain(harmless, ({ location }) => isRelevant(location.path));
 }
 

@@ -1,7 +1,7 @@
 import { accessKeys, routeKeys } from "../../../model/http/route.ts";
 import { checkNames, checkSettings } from "../../../model/labels/checks.ts";
 import { findClosestWord } from "../../text/strings.ts";
-import { attempt, childLocation, fail, type SourceLocation, warn } from "../source-location.ts";
+import { attempt, childLocation, fail, type SourceLocation } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
 import { type Parser, parseBooleanWord } from "./parsers.ts";
 
@@ -153,7 +153,7 @@ function parseRouteValue(value: unknown, setting: string, location: SourceLocati
   location.source.onChoice?.(location.path, "value", routeValueCompletions.get(setting) ?? []);
   if (routeValueCompletions.get(setting) === booleanStrings && isScalar(value)) return formatBoolean(value);
   if (setting === "forward-auth" && isScalar(value) && publicEndpointPattern.test(String(value)))
-    warn(
+    fail(
       location,
       `${value} probably responds with status 200 to every client, which leaves the route public: use the path that checks the session, such as /oauth2/auth`,
     );

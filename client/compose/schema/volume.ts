@@ -113,7 +113,8 @@ function withAbsoluteSource(input: Volume, location: SourceLocation): Volume {
   if (source.startsWith("{{")) return input;
   if (source.startsWith("/")) return { ...input, source: resolve("/", source) };
   const home = location.source.variables["HOME"];
-  if (source.startsWith("~") && home === undefined) warn(location, "cannot expand '~': HOME is not set");
+  if (source.startsWith("~") && home === undefined)
+    fail(location, "cannot expand '~', because HOME is not set: write an absolute path");
   const expandedSource = home === undefined ? source : source.replace(/^~/, home);
   return { ...input, source: resolve(location.source.directory, expandedSource), localSource: source };
 }
