@@ -108,9 +108,11 @@ const featureExceptions = [
   "manager/volume/move-checks.ts",
   "manager/volume/standby-transitions.ts",
   "manager/operations/restored-copies.ts",
+  "manager/operations/volume-switch.ts",
   // Only the migration knows old rows, whichever feature they belong to.
   "manager/store/migration/backup-target.ts",
   "manager/store/migration/backup.ts",
+  "manager/store/migration/switches.ts",
 
   // The checks of access to another stack's data are kept together, whether that data is in a volume or in a backup.
   "manager/authz/rbac/own-data.ts",
@@ -130,9 +132,12 @@ describe("the state of a volume copy", () => {
       .map(({ file }) => file)
       .sort();
 
-  test("is written only by the transitions", () => {
+  test("is written only by the transitions and the migration", () => {
     expect(listMatches(/\.(put|replace|drop)\(\s*"volume"/)).toEqual(["manager/volume/transitions.ts"]);
-    expect(listMatches(/\.(put|replace|drop)\(\s*"standby"/)).toEqual(["manager/volume/standby-transitions.ts"]);
+    expect(listMatches(/\.(put|replace|drop)\(\s*"standby"/)).toEqual([
+      "manager/store/migration/switches.ts",
+      "manager/volume/standby-transitions.ts",
+    ]);
   });
 });
 

@@ -532,7 +532,7 @@ test("prints a command that ends the hanging release command of an earlier revis
     const reports = [{ taskId: task.id, state, timestamp: cluster.world.now, message: state }];
     cluster.world.observe({ kind: "reports", nodeId: task.nodeId, reports });
   }
-  const { stdout } = await deploy(3, "", { interruptAt: "--cancel" });
+  const { stdout } = await deploy(3, "--yes", { interruptAt: "--cancel" });
   expect(await run(/run: skein (.*)/.exec(stdout)?.[1] ?? "")).toMatchObject({ exitCode: 0 });
   expect(cluster.world.state.task(task.id)?.desiredState).toBe("shutdown");
   cluster.runTasks();

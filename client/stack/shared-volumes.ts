@@ -1,5 +1,4 @@
 import type { Info, Service } from "../../model/api/responses.ts";
-import { volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
 import type { Api } from "../api/api.ts";
 import type { Mount, ServiceSpec } from "../api/service-spec.ts";
 import { listLocalMounts } from "../compose/convert/local-mounts.ts";
@@ -8,6 +7,8 @@ import { isExternal } from "../compose/schema/parsers.ts";
 import { CliError } from "../error.ts";
 import { escapeLine } from "../text/escape.ts";
 import type { Deployment } from "./request.ts";
+
+const volumeAffinityLabel = "skein.volume-affinity";
 
 /**
  * Warns about data that has no stack prefix, and that two stacks from one file would therefore share. Throws if the stack

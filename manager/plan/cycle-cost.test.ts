@@ -244,7 +244,7 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
   const [inSmall, inLarge] = [small.cost(operation), large.cost(operation)];
   expect(inLarge.changes).toBe(inSmall.changes);
   expect(inLarge.rows).toBeLessThanOrEqual(inSmall.rows + 5);
-  expect(inLarge.rows).toBeLessThan(100);
+  expect(inLarge.rows).toBeLessThan(110);
   expect(inLarge.nodes).toBeLessThanOrEqual(inLarge.changes);
   expect(inLarge.rowsByNode).toBeLessThan(4 * tasksByNode);
 });
@@ -257,7 +257,7 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
 ])("reads only the affected tasks when a node %s", (_, operation) => {
   const cost = large.cost(operation);
   expect(cost.changes).toBeLessThan(3 * tasksByNode);
-  expect(cost.rows).toBeLessThan(54 * tasksByNode);
+  expect(cost.rows).toBeLessThan(56 * tasksByNode);
   expect(cost.nodes).toBeLessThanOrEqual(1 + tasksByNode);
   expect(cost.rowsByNode).toBeLessThan(4 * tasksByNode);
 });

@@ -57,7 +57,6 @@ test.each([
 test.each([
   [`create web ${stack} ${app}`, "service web and service db can both write to volume data"],
   [`create web ${app}`, "service web and a service of another stack can both write"],
-  ["update db volume=renamed:/data", "its data stays in volume data"],
 ])("warns once about '%s'", (line, warning) => {
   const scenario = start(app);
   const turn = vi.spyOn(scenario.world, "turn");

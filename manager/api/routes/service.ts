@@ -10,8 +10,7 @@ import { getMode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { features } from "../../features/registry.ts";
-import { getUpdateConfig } from "../../plan/reconcile/update-config.ts";
-import { describeRollouts } from "../../plan/rollout/status.ts";
+import { describeRollouts, getUpdateOrder } from "../../plan/rollout/status.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
 import { respondCreated } from "../command-route.ts";
@@ -124,9 +123,7 @@ async function getService(manager: ReadBackend, { params, query, headers }: Call
   const service = findService(manager.view(), params["id"] ?? "");
   const isForDockerCli = headers["user-agent"]?.startsWith("Docker-Client/") === true;
   const wasLastUpdateNoOp = manager.wasLastUpdateNoOp(service);
-  const order = insertDefaults
-    ? getUpdateConfig({ service: getRequestedService(service), view: manager.view() }, undefined).Order
-    : undefined;
+  const order = insertDefaults ? getUpdateOrder(manager.view(), service) : undefined;
   return json(200, inspectService(service, { insertDefaults, order, isForDockerCli, wasLastUpdateNoOp }));
 }
 

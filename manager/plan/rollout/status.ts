@@ -2,6 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import type { ServiceId } from "../../../base/id.ts";
 import type { RolloutNote, RolloutScope, RolloutStatus } from "../../../model/api/rollout-responses.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import {
@@ -19,8 +20,10 @@ import {
   type Service,
   type UpdateStatus,
 } from "../../../model/service/service.ts";
+import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { updateInProgress } from "../reconcile/update.ts";
+import { getUpdateConfig } from "../reconcile/update-config.ts";
 import { findCrashLoop } from "./crash-loop.ts";
 import { evaluateReplicas, type Health, listCurrentReplicas } from "./health.ts";
 import { describeReplicas, describeStoppingReplicas, type Replica, type RolloutContext } from "./replicas.ts";
@@ -179,4 +182,9 @@ function findNote(
     replicas.length >= (service.spec.Mode.Replicated?.Replicas ?? 1) &&
     replicas.every(({ status }) => status.IsDone);
   return lacksPrimary && verdict.Message ? { Kind: "primary", Text: verdict.Message } : undefined;
+}
+
+/** Returns the order in which the planner would replace the tasks in the next update. */
+export function getUpdateOrder(view: View, service: Service): UpdateConfig["Order"] {
+  return getUpdateConfig({ service: getRequestedService(service), view }, undefined).Order;
 }
