@@ -11,7 +11,7 @@ import { isSame } from "../../model/service/spec-equality.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
 import { awaitsFirstPrimary, type CheckResult, type CheckStatus, passesPrimaryCheck } from "../../model/task/checks.ts";
 import { withHostRecovery } from "../../model/task/host-recovery.ts";
-import { redactOutput } from "../../model/task/redact-output.ts";
+import { redactEngineError, redactOutput } from "../../model/task/redact-output.ts";
 import { isCommand } from "../../model/task/role.ts";
 import { compareStates, isLive, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import { getAnonymousVolumeName } from "../../model/volume/anonymous-name.ts";
@@ -74,7 +74,7 @@ function isHostFault(draft: Draft, task: Task, { state, isInterrupted }: TaskRep
 function observeReport(draft: Draft, nodeId: NodeId, received: TaskReport, now: Instant): void {
   const stored = draft.task(received.taskId);
   if (stored === undefined || stored.nodeId !== nodeId) return;
-  const report = withoutExpiredGrace(draft, stored, redactChecks(draft, stored, received));
+  const report = withoutExpiredGrace(draft, stored, redactChecks(draft, stored, redactError(received)));
   // The node confirms that an abandoned task has stopped. The task may be orphaned, so its state need not advance.
   const known = stored.isAbandoned === true && isTerminal({ status: report }) ? omit(stored, ["isAbandoned"]) : stored;
   const task = withKeptVolumes(isHostFault(draft, known, report) ? withHostRecovery(known, now) : known, report);
@@ -111,6 +111,11 @@ function withoutExpiredGrace(draft: Draft, task: Task, report: TaskReport): Task
   return hasExpired || isProven
     ? { ...report, checks: { ...report.checks, primary: omit(primary, ["keepsTraffic"]) } }
     : report;
+}
+
+/** A task's error reaches read-only users, webhooks and the logs of pipelines. */
+function redactError(report: TaskReport): TaskReport {
+  return report.error === undefined ? report : { ...report, error: redactEngineError(report.error) };
 }
 
 /** The output of a check reaches read-only users and webhooks. */

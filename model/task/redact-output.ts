@@ -6,6 +6,12 @@ import type { Task } from "./task.ts";
 const minValueLength = 6;
 const maxValues = 1_000;
 const passwordArgument = /(?:pass(?:word)?|secret|token|key|auth)[= ](\S+)/gi;
+/** CIFS escapes a comma in a password by doubling it. */
+const passwordOption = /((?:pass(?:word)?2?|secret|token|key)=)(?:[^,]|,,)*/gi;
+/** The end of the text counts as a delimiter, because a long error is truncated. */
+const commandLine =
+  /(exec: "[^\s"]*) (?:[^"\\]|\\(?:.|$))*(?:"|$)(?:: stat .*?(?=: (?:no such file|file name too long|not a directory)|$))?/gs;
+const mountOptions = /(?<=, data: )(?:.*(?=: )|.*)/;
 export const mask = "***";
 
 /**
@@ -34,8 +40,18 @@ export function createOutputRedactor(view: View, { spec: { ContainerSpec } }: Ta
   return (output) =>
     longestFirst.reduce(
       (text, value) => text.replaceAll(value, mask),
-      output.replace(/(:\/\/[^\s:/@]{0,256}:)[^\s@]{1,256}@/g, `$1${mask}@`),
+      redactEngineError(output).replace(/(:\/\/[^\s:/@]{0,256}:)[^\s@]{1,256}@/g, `$1${mask}@`),
     );
+}
+
+/**
+ * Masks the parts of a spec that the engine quotes when a process or a mount fails: a command line that was given as
+ * one argument, and the passwords in mount options. Other values stay, because the error must remain understandable.
+ */
+export function redactEngineError(error: string): string {
+  return error
+    .replace(commandLine, `$1 ${mask}"`)
+    .replace(mountOptions, (options) => options.replace(passwordOption, `$1${mask}`));
 }
 
 function decodeBase64(data = ""): string {

@@ -1,6 +1,6 @@
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
-import { mask } from "../../../model/task/redact-output.ts";
+import { mask, redactEngineError } from "../../../model/task/redact-output.ts";
 import { redactCommand, redactHealthTest } from "../../authz/rbac/redact-values.ts";
 import { getImageNames, type VisibleObjects } from "./visible-objects.ts";
 
@@ -172,6 +172,7 @@ export function redactValues(key: string, value: unknown): unknown {
   if (key === "Test" && Array.isArray(value)) return redactHealthTest(value);
   // These strings are the command line in a list of containers, a build step, and the output of a health check.
   if (["Command", "CreatedBy", "Output"].includes(key) && typeof value === "string") return value && mask;
+  if (key === "Error" && typeof value === "string") return redactEngineError(value);
   if (key === "Processes" && Array.isArray(value)) return value.map(withoutArguments);
   // Redact the description of each build step, because the description contains the step's command line.
   if (key === "BuildCache") return asArray(value).map((step) => ({ ...asObject(step), Description: "" }));
