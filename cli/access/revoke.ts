@@ -6,7 +6,8 @@ export const revoke = command({
   summary: "Revoke access from one or more users",
   about:
     "Revoke access immediately on all managers, and close the user's open log, event and exec streams. Revoking a grant " +
-    "ends its sessions. A name from 'skein access ls --sessions' ends that user's sessions of one grant, and the part after the colon ends all of them.",
+    "ends its sessions. A name from 'skein access ls --sessions' ends that user's sessions of one grant, and the part after the colon ends all of them. " +
+    "An email address also revokes the grants that name the address in a claim.",
   examples: [
     ["skein access revoke alice", "Revoke one user's access"],
     ["skein access revoke $(skein access ls -q)", "Revoke all grants"],

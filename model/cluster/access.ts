@@ -2,7 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { GrantId } from "../../base/id.ts";
 import { getPreviewScope } from "../../base/preview.ts";
 import type { Meta } from "./meta.ts";
-import { type ClaimRule, getSessionUser } from "./oidc.ts";
+import { type ClaimRule, getSessionUser, listUserAddresses } from "./oidc.ts";
 
 /** Ordered from least to most privileged. Each role includes the permissions of the roles before it. */
 export const accessRoles = ["view", "deploy", "admin"] as const;
@@ -87,6 +87,11 @@ export function isSessionOf({ name, session }: Grant, user: string): boolean {
   if (session === undefined) return false;
   const [own, address] = [getSessionUser(name), user.toLowerCase()];
   return own === user || own.toLowerCase().startsWith(`${address}#`) || session.addresses?.includes(address) === true;
+}
+
+/** Whether the grant lets only the person with this email address sign in. */
+export function isGrantFor({ oidc }: Grant, address: string): boolean {
+  return oidc !== undefined && listUserAddresses(oidc.claims).includes(address.toLowerCase());
 }
 
 export function hasRequiredRole(role: AccessRole, required: AccessRole): boolean {

@@ -6,6 +6,7 @@ import {
   type Grant,
   getExpiry,
   includesPermissions,
+  isGrantFor,
   isSessionOf,
   isUseUnrecorded,
 } from "../../../model/cluster/access.ts";
@@ -57,7 +58,10 @@ export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, contex
   return { id, warnings: existing === undefined ? [] : [formatReplacedWarning(existing)] };
 }
 
-/** Also ends the sessions of the grant. If `id` is a session, all sessions with the same name or `user` end. */
+/**
+ * Also ends the sessions of the grant. If `id` is a session, all sessions with the same name or `user` end. The grants
+ * for the email address `user` end too, because the person could otherwise sign in again.
+ */
 export function removeGrant(draft: Draft, id: GrantId, user?: string): CommandResult {
   const removed = requireRow(draft, "grant", id);
   draft.drop("grant", id);
@@ -66,6 +70,8 @@ export function removeGrant(draft: Draft, id: GrantId, user?: string): CommandRe
     (other) =>
       other.session?.grantId === id || other.name === removed.name || (user !== undefined && isSessionOf(other, user)),
   );
+  for (const other of [...draft.grants()])
+    if (user !== undefined && isGrantFor(other, user)) removeGrant(draft, other.id);
   return done;
 }
 

@@ -52,3 +52,15 @@ test("rejects a session for a grant that was revoked during the sign-in", () => 
   leader.mustRun({ kind: "removeGrant", id });
   expect(() => signIn(leader, id, "ci:a", "1")).toThrow("sign in again");
 });
+
+test("revoking an email address removes the grants for that address, but keeps the grant of a group", () => {
+  const leader = new TestLeader();
+  const grantTo = (name: string, claims: Record<string, string>): GrantId =>
+    putGrant(leader, { name, oidc: { ...pipelineGrant.oidc, claims: { sub: "a", ...claims } } });
+  const id = grantTo("bob", { email: "bob@example.com" });
+  signIn(leader, grantTo("bob-staging", { email: "Bob@example.com" }), "bob-staging:a", "1");
+  grantTo("alice", { email: "alice@example.com" });
+  grantTo("staff", { groups: "staff" });
+  leader.mustRun({ kind: "removeGrant", id, user: "bob@example.com" });
+  expect([...leader.state.grants()].map(({ name }) => name).sort()).toEqual(["alice", "staff"]);
+});

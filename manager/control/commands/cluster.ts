@@ -1,6 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { GrantId } from "../../../base/id.ts";
-import { isSessionOf } from "../../../model/cluster/access.ts";
+import { isGrantFor, isSessionOf } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseGrantRequest } from "../../../model/parse/grant-request.ts";
 import { streamBackup } from "../../api/cluster-backup/routes.ts";
@@ -124,7 +124,7 @@ function findRevocation(view: View, name: string): { readonly id: GrantId; reado
   const grants = [...view.grants()];
   const found = grants.find((row) => row.name === name) ?? grants.find(({ id }) => id === name);
   if (found !== undefined) return { id: found.id, ...(name.includes("@") && { user: name }) };
-  const session = grants.find((row) => isSessionOf(row, name));
-  if (session === undefined) throw new SkeinError("NOT_FOUND", { kind: "grant for", name });
-  return { id: session.id, user: name };
+  const personal = grants.find((row) => isGrantFor(row, name)) ?? grants.find((row) => isSessionOf(row, name));
+  if (personal === undefined) throw new SkeinError("NOT_FOUND", { kind: "grant for", name });
+  return { id: personal.id, user: name };
 }

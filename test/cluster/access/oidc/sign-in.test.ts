@@ -69,6 +69,23 @@ test("revokes by address the sessions of every grant, even if the provider has n
   expect(await listSessions()).toBe("bob:bob");
 });
 
+test.each(["email", "upn"])(
+  "revokes by address a grant for that %s claim, so that the next sign-in fails",
+  async (claim) => {
+    const { provider } = swarm;
+    const signIn = async (): Promise<number> => {
+      const claims = { sub: "a", aud: audience, [claim]: "carol@example.com", email_verified: true };
+      return (await startSession({ IDToken: await provider.sign(claims) })).status;
+    };
+    await swarm.mustAdmin(
+      `access grant a --role view --issuer ${provider.issuer} --claim sub=a --claim ${claim}=carol@example.com`,
+    );
+    expect(await signIn()).toBe(201);
+    await swarm.mustAdmin("access revoke carol@example.com");
+    expect(await signIn()).not.toBe(201);
+  },
+);
+
 test("stores no provider whose issuer differs from its metadata", async () => {
   const outcome = await swarm.admin(`access oidc --issuer ${swarm.provider.issuer}/ --client-id skein`);
   expect(outcome).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("use that exact URL") });
