@@ -1,17 +1,24 @@
 import type { Api } from "../../client/api/api.ts";
+import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { Node, Swarm, UnlockKey } from "../../model/api/responses.ts";
+
+/** Throws if the managers have redacted the token. */
+export function getJoinToken({ JoinTokens }: Swarm, role: "worker" | "manager"): string {
+  const token = role === "worker" ? JoinTokens.Worker : JoinTokens.Manager;
+  if (token === "") throw new CliError("permission denied: reading a join token requires the admin role");
+  return token;
+}
 
 /** Formats the instructions for joining as a worker or manager through the manager `nodeId`. */
 export async function formatJoinInstructions(
   api: Api,
   nodeId: string,
   role: "worker" | "manager",
-  derivedToken?: string,
+  knownToken?: string,
 ): Promise<string> {
   const node = await api.get<Node>(`/nodes/${encodeURIComponent(nodeId)}`);
-  const swarm = await api.get<Swarm>("/swarm");
-  const token = derivedToken ?? (role === "worker" ? swarm.JoinTokens.Worker : swarm.JoinTokens.Manager);
+  const token = knownToken ?? getJoinToken(await api.get<Swarm>("/swarm"), role);
   const address = node.ManagerStatus?.Addr ?? "";
   return (
     `To add a ${role} to this swarm, run the following command:\n\n` +

@@ -3,7 +3,7 @@ import { CliError } from "../../client/error.ts";
 import type { Info, JoinTokenResponse, Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag, durationFlag, parsedListFlag } from "../flag.ts";
-import { formatJoinInstructions } from "./instructions.ts";
+import { formatJoinInstructions, getJoinToken } from "./instructions.ts";
 
 export const joinToken = command({
   usage: "swarm join-token [OPTIONS] (worker|manager)",
@@ -61,13 +61,13 @@ export const joinToken = command({
       await api.post("/swarm/update", { query, body: before.Spec });
       if (values.quiet !== true) terminal.print(`Successfully rotated ${role} join token.\n\n`);
     }
-    const swarm = await api.get<Swarm>("/swarm");
+    const token = getJoinToken(await api.get<Swarm>("/swarm"), role);
     if (values.quiet === true) {
-      terminal.print(`${role === "worker" ? swarm.JoinTokens.Worker : swarm.JoinTokens.Manager}\n`);
+      terminal.printLine(token);
       return 0;
     }
     const info = await api.get<Info>("/info");
-    terminal.print(await formatJoinInstructions(api, info.Swarm.NodeID, role));
+    terminal.print(await formatJoinInstructions(api, info.Swarm.NodeID, role, token));
     return 0;
   },
 });
