@@ -19,7 +19,7 @@ export const commandLines: readonly string[] = `
   alert add --logs $HOOK, alert ls, alert test $HOOK
   context create other host.invalid, context update other second.invalid, context ls, context use default, context rm other
   network create -d overlay spare, network rm spare, ingress update --acme-email admin@example.com, image push busybox:latest
-  secret create spare key, secret rm spare, config create spare site, config rm spare
+  secret create spare key, secret rm spare, secret restore spare, config create spare site, config rm spare
   service create --detach --no-resolve-image --name spare --secret shop_key busybox:latest
   service update --no-resolve-image --env-add NEW=1 shop_db, service rollback shop_db, service restart shop_db
   service dismiss shop_db, service promote shop_db, service rebalance --detach shop_db, service scale --detach shop_db=1
