@@ -9,7 +9,7 @@ import { backupLabels, hasBackupSettings, isBackupOff } from "../labels/features
 import { getStandbyPolicy } from "../labels/features/standby.ts";
 import { parsePublishOn, publishOnLabel } from "../labels/load-balancing.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
-import { describeDatabasePort, isDatabasePort } from "../network/database-ports.ts";
+import { describeDatabasePort, listDatabasePorts } from "../network/database-ports.ts";
 import { getFirstVersionName } from "../stack/file-versions.ts";
 import { listDataSources } from "../stack/spec.ts";
 import { formatVolumeName } from "../volume/display-name.ts";
@@ -210,14 +210,12 @@ export function keepAccess(target: ServiceSpec, current: Labels, sharers: readon
 function keepDatabasePortsClosed(target: ServiceSpec, current: ServiceSpec): KeptResult {
   const published = new Set(current.EndpointSpec?.Ports?.map(({ TargetPort }) => TargetPort));
   const isPublic = parsePublishOn(target.Labels) === undefined;
-  const closed = (target.EndpointSpec?.Ports ?? []).filter(
-    ({ TargetPort = 0 }) => isDatabasePort(TargetPort) && !published.has(TargetPort),
-  );
+  const closed = listDatabasePorts(target).filter(({ TargetPort }) => !published.has(TargetPort));
   if (!isPublic || closed.length === 0 || target.EndpointSpec === undefined) return keepNothing(target);
   const Ports = (target.EndpointSpec.Ports ?? []).filter((port) => !closed.includes(port));
   return {
     spec: { ...target, EndpointSpec: { ...target.EndpointSpec, Ports } },
-    kept: [{ kind: "access", text: `${closed.map(describeDatabasePort).join(", ")} closed` }],
+    kept: [{ kind: "access", text: `${closed.map((port) => describeDatabasePort(port, target)).join(", ")} closed` }],
   };
 }
 

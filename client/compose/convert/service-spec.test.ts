@@ -70,6 +70,12 @@ test("restricts published ports to a host address when every port specifies that
   expect(() => loadCompose({ files, directory: "/", variables: {}, readText: () => "" })).toThrow("the same addresses");
 });
 
+test("takes 0.0.0.0 on any port of a database image as the request for all addresses", () => {
+  const file = 'services: { a: { image: "clickhouse/clickhouse-server:25", ports: ["0.0.0.0:8123:8123"] } }';
+  const { Labels } = toServiceSpec("shop", "a", loaded(file), { secrets: [], configs: [] });
+  expect(Labels["skein.publish-on"]).toBe("all");
+});
+
 test.each([
   ["linux/arm64/v8", { OS: "linux", Architecture: "arm64" }],
   ["linux/arm/v7", { OS: "linux" }],

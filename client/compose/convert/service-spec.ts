@@ -65,7 +65,7 @@ export function toServiceSpec(stack: string, key: string, compose: Compose, refe
       ...toPullPolicyLabels(service.pull_policy),
       ...optionalField(dependsOnLabel, listRecordedDependencies(key, compose.services ?? {}).join(",") || undefined),
       ...optionalField(containerNameLabel, service.container_name === key ? undefined : service.container_name),
-      ...getAddressLabels(service.ports),
+      ...getAddressLabels(service.ports ?? [], image),
       ...toReleaseDependencies(service, { ...toSkeinLabels(skeinKeys), ...deploy.labels }),
       ...toSkeinLabels(skeinKeys),
       ...withStackLabel(stack, deploy.labels),

@@ -1,4 +1,3 @@
-import { omit } from "../../../base/collections.ts";
 import { publishOnLabel } from "../../../model/labels/load-balancing.ts";
 import { isDatabasePort } from "../../../model/network/database-ports.ts";
 import { parsePortShortSyntax } from "../../service/spec/publish.ts";
@@ -33,7 +32,7 @@ const portLongSyntax = record({
 export const ports: Parser<readonly Port[]> = (value, location) =>
   listOf(parsePortEntry)(value, location).flatMap((entryPorts, index) => {
     const at = childLocation(location, index);
-    return entryPorts.map((port) => recordLocation(omitDefaultAddress(port), at));
+    return entryPorts.map((port) => recordLocation(port, at));
   });
 
 /**
@@ -62,11 +61,6 @@ function parsePortEntry(value: unknown, location: SourceLocation): readonly Port
 }
 
 const allAddresses = "0.0.0.0";
-
-/** Only the port of a database needs the request for all addresses. */
-function omitDefaultAddress(port: Port): Port {
-  return port.host_ip === allAddresses && !isDatabasePort(port.target ?? 0) ? omit(port, ["host_ip"]) : port;
-}
 
 function isRestricted({ host_ip: address = allAddresses }: Port): boolean {
   return address !== allAddresses;
@@ -123,9 +117,9 @@ export function deduplicatePorts(ports: readonly Port[]): readonly Port[] {
 }
 
 /** Returns the label that restricts published ports to their host addresses. */
-export function getAddressLabels(published: readonly Port[] = []): Readonly<Record<string, string>> {
+export function getAddressLabels(published: readonly Port[], image: string): Readonly<Record<string, string>> {
   if (published.some(isRestricted)) return { [publishOnLabel]: getHostAddresses(published).join() };
-  const databasePorts = published.filter(({ target = 0 }) => isDatabasePort(target));
+  const databasePorts = published.filter(({ target = 0 }) => isDatabasePort(target, image));
   const isRequested = databasePorts.length > 0 && databasePorts.every(({ host_ip }) => host_ip === allAddresses);
   return isRequested ? { [publishOnLabel]: "all" } : {};
 }

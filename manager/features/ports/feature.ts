@@ -20,7 +20,7 @@ function findOpenPortProblems(service: Service): readonly Problem[] {
       id: `database-port/${id}`,
       level: "warning",
       about: { kind: "service", id, name: spec.Name },
-      title: `${spec.Name} publishes ${describeDatabasePort(port)} on all addresses`,
+      title: `${spec.Name} publishes ${describeDatabasePort(port, spec)} on all addresses`,
       cause: `a firewall's INPUT rules do not protect published ports. If that is intended, set the label ${publishOnLabel}=all. Otherwise, add 127.0.0.1 to the port in the compose file, or run:`,
       since: meta.createdAt,
       command: `skein service update --label-add ${publishOnLabel}=127.0.0.1 ${spec.Name}`,

@@ -23,7 +23,7 @@ function rejectNewDatabasePort(spec: ServiceSpec, { service, isRollback }: Servi
   if (added === undefined) return;
   const mapping = `${added.PublishedPort || added.TargetPort}:${added.TargetPort}`;
   throw invalid(
-    `service ${spec.Name}: ${describeDatabasePort(added)} needs an explicit address, because a published port is reachable from the internet, even through a host firewall. ` +
+    `service ${spec.Name}: ${describeDatabasePort(added, spec)} needs an explicit address, because a published port is reachable from the internet, even through a host firewall. ` +
       `Other services reach it without a published port, and so does skein port-forward. To publish it, set the service label ${publishOnLabel} to 127.0.0.1, a subnet or "all". ` +
       `skein stack deploy also accepts "127.0.0.1:${mapping}" and "0.0.0.0:${mapping}", but docker stack deploy drops that address`,
   );

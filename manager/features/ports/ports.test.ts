@@ -16,11 +16,24 @@ const listAlerts = (): readonly string[] =>
     .filter(({ id }) => id.startsWith("database-port/"))
     .map(({ title }) => title);
 
-test.each(["5432:5432", "16379:6379", "0:3306", "27017:27017:host"])("rejects the new port %s", (port) => {
-  expect(scenario.run(`create db port=${port}`)).toContain(refusal);
-  expect(scenario.world.state.serviceByName("db")).toBeUndefined();
-  scenario.run("create db port=8080:80");
-  expect(scenario.run(`update db port=${port}`)).toContain(refusal);
+test.each(["5432:5432", "16379:6379", "0:3306", "27017:27017:host", "6380:6380", "5672:5672"])(
+  "rejects the new port %s",
+  (port) => {
+    expect(scenario.run(`create db port=${port}`)).toContain(refusal);
+    expect(scenario.world.state.serviceByName("db")).toBeUndefined();
+    scenario.run("create db port=8080:80");
+    expect(scenario.run(`update db port=${port}`)).toContain(refusal);
+    expect(getService().endpoint.ports).toHaveLength(1);
+  },
+);
+
+test.each([
+  ["postgres:17", "6543:6543"],
+  ["clickhouse/clickhouse-server:25", "8123:8123"],
+  ["registry.example.com:5000/bitnami/redis", "7000:7000"],
+])("rejects a new port of the image %s, but not the same port of another image", (image, port) => {
+  expect(scenario.run(`create db image=${image} port=${port}`)).toContain(refusal);
+  scenario.run(`create db image=postgres-exporter port=${port}`);
   expect(getService().endpoint.ports).toHaveLength(1);
 });
 

@@ -8,6 +8,7 @@ import { getRouteLabel } from "../../../model/http/route.ts";
 import { isProtected, listLabeledRoutes } from "../../../model/http/serving-route.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { isDatabasePort } from "../../../model/network/database-ports.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import { classifyMount } from "../../../model/service/mount-kind.ts";
 import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
@@ -81,11 +82,12 @@ export function listServiceProblems(subject: Subject, spec: ServiceSpec): readon
   if (!spec.Name.startsWith(`${stack}_`)) return [`service ${spec.Name}: the name must begin with "${stack}_"`];
   const problems = [
     ...listHostProblems(subject, spec),
-    ...(spec.EndpointSpec?.Ports ?? []).flatMap(({ PublishedPort, TargetPort }) =>
-      PublishedPort
-        ? `port ${PublishedPort} is fixed: set "ports: !reset []", or "ports: !override [${TargetPort}]" for a random port`
-        : [],
-    ),
+    ...(spec.EndpointSpec?.Ports ?? []).flatMap(({ PublishedPort, TargetPort = 0 }) => {
+      const isPrivate =
+        isDatabasePort(TargetPort, spec.TaskTemplate.ContainerSpec.Image) || subject.preview.parentData !== undefined;
+      const random = isPrivate ? "" : `, or "ports: !override [${TargetPort}]" for a random port`;
+      return PublishedPort ? `port ${PublishedPort} is fixed: set "ports: !reset []"${random}` : [];
+    }),
     ...(spec.TaskTemplate.ContainerSpec.Mounts ?? []).flatMap(
       (mount) => findMountProblem(stack, spec.Name, mount) ?? [],
     ),
