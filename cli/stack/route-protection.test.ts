@@ -134,7 +134,9 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 50])(
       );
       history.push(`${stdout}${stderr}failing: ${failing}`);
       // A detached deploy also reports the injected failure if the revision has already ended.
-      const causes = new RegExp(`failed to move the protected route|service ${failing} did not converge`);
+      const causes = new RegExp(
+        `failed to move the protected route|would not protect|service ${failing} did not converge`,
+      );
       if (exitCode !== 0) expect(stderr).toMatch(causes);
       check();
       const name = `shop_${names[pick(3)]}`;

@@ -1,7 +1,16 @@
+import { splitPreviewStack } from "../../base/preview.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { stackLabel } from "../labels/affinity.ts";
+import { getCoveringWildcard } from "./claims.ts";
 import { isReservation } from "./reservation.ts";
-import { type AccessKey, accessKeys, getRouteLabel, type HttpRoute, parseStoredRoutes } from "./route.ts";
+import {
+  type AccessKey,
+  accessKeys,
+  getRouteLabel,
+  type HttpRoute,
+  isRestriction,
+  parseStoredRoutes,
+} from "./route.ts";
 import { RouteIndex } from "./route-index.ts";
 import { findAuthRoute } from "./route-options.ts";
 
@@ -60,6 +69,34 @@ function listRoutesAbove<Source extends Entry>(
     .filter(({ route }) => (route.hosts.includes(host) === isExact ? route.path.length < path.length : isExact));
 }
 
+/**
+ * Finds a protected path of a wildcard that a route of the same service and port serves without that protection. The
+ * proxy prefers the route of the exact host, which cannot inherit a restriction that covers only a part of it.
+ */
+export function findBypassedPath(
+  labels: Labels,
+  others: readonly Entry[],
+):
+  | { readonly host: string; readonly source: HttpRoute; readonly route: HttpRoute; readonly key: AccessKey }
+  | undefined {
+  const own = parseStoredRoutes(labels).map((route) => ({ labels, route }));
+  const [routes, settings] = [new RouteIndex([...own, ...others]), indexAccessSettings([...own, ...others])];
+  const hosts = new Set(own.flatMap(({ route }) => route.hosts));
+  const hostsByWildcard = Map.groupBy(hosts, getCoveringWildcard);
+  for (const source of own.filter(hasAccessSetting))
+    for (const host of source.route.hosts.flatMap((wildcard) => hostsByWildcard.get(wildcard) ?? [])) {
+      const serving = routes.find(host, source.route.path);
+      if (serving?.labels !== labels || serving.route.port !== source.route.port) continue;
+      if (serving.route.path.length >= source.route.path.length) continue;
+      const applied = findAccessSources(settings, serving, host);
+      const key = accessKeys.find(
+        (each) => isRestriction(getSetting(source, each)) && !applied.has(each) && getSetting(serving, each) !== "off",
+      );
+      if (key !== undefined) return { host, source: source.route, route: serving.route, key };
+    }
+  return undefined;
+}
+
 interface NamedSpec {
   readonly Name: string;
   readonly Labels: Labels;
@@ -78,21 +115,40 @@ export function affectsOtherRoutes(spec: NamedSpec): boolean {
   return isReservation(spec) || listEntries(spec).some(hasAccessSetting);
 }
 
-/** Resolves inheritance among the routes of these services. A route inherits only within its stack. */
+/** A route inherits within its stack. A preview also inherits from its parent, whose wildcard may cover its host. */
+export function listSourceStacks(spec: NamedSpec): readonly string[] {
+  const stack = getStack(spec);
+  const parent = splitPreviewStack(stack)?.parent;
+  return parent === undefined ? [stack] : [stack, parent];
+}
+
+type StackIndexes = Readonly<Record<"settings" | "reservations", RouteIndex<Entry>>>;
+
+/** Resolves inheritance among the routes of these services. */
 export class InheritedAccess {
-  readonly #stacks = new Map<string, Readonly<Record<"settings" | "reservations", RouteIndex<Entry>>>>();
+  readonly #sourcesByStack: ReadonlyMap<string, readonly NamedSpec[]>;
+  readonly #indexes = new Map<string, StackIndexes>();
 
   constructor(specs: readonly NamedSpec[]) {
-    for (const [stack, own] of Map.groupBy(specs.filter(affectsOtherRoutes), getStack))
-      this.#stacks.set(stack, {
-        settings: indexAccessSettings(own.flatMap(listEntries)),
-        reservations: new RouteIndex(own.filter(isReservation).flatMap(listEntries)),
-      });
+    this.#sourcesByStack = Map.groupBy(specs.filter(affectsOtherRoutes), getStack);
+  }
+
+  #getIndexes(spec: NamedSpec): StackIndexes | undefined {
+    const known = this.#indexes.get(getStack(spec));
+    if (known !== undefined) return known;
+    const sources = listSourceStacks(spec).flatMap((stack) => this.#sourcesByStack.get(stack) ?? []);
+    if (sources.length === 0) return undefined;
+    const indexes = {
+      settings: indexAccessSettings(sources.flatMap(listEntries)),
+      reservations: new RouteIndex(sources.filter(isReservation).flatMap(listEntries)),
+    };
+    this.#indexes.set(getStack(spec), indexes);
+    return indexes;
   }
 
   /** Groups the route's hosts by their inherited restrictions. The first group has the first host. */
   list(spec: NamedSpec, route: HttpRoute): readonly Inheritance[] {
-    const stack = this.#stacks.get(getStack(spec));
+    const stack = this.#getIndexes(spec);
     if (stack === undefined || isReservation(spec))
       return [{ hosts: route.hosts, sources: new Map(), isClosed: false }];
     const entry = { labels: spec.Labels, route };

@@ -80,6 +80,17 @@ test("inherits only on the hosts that are protected, including by a wildcard", (
   expect(inspectUrl(scenario.world.state, "https://x.a.test/api", 0).Route?.Options).toHaveProperty("allow");
 });
 
+test("rejects an exact host that would bypass a protected path of the service's wildcard", () => {
+  const create = (hosts: string, ...keys: string[]): string =>
+    scenario.run(`create web ${route("*.a.test,x.a.test", ...keys)} ${named("admin", hosts, "path=/admin", office)}`);
+  expect(create("*.a.test")).toContain("would not protect x.a.test/admin");
+  create("*.a.test,x.a.test");
+  expect(listChecks("x.a.test/admin")).toEqual(["192.0.2.0/24"]);
+  scenario.run("rm web");
+  create("*.a.test", "allow=off");
+  expect([listChecks("x.a.test/admin"), listChecks("y.a.test/admin")]).toEqual([[], ["192.0.2.0/24"]]);
+});
+
 test("passes forward-auth on to every route except the sign-in pages", () => {
   scenario.runAll(
     `create sso ${route("a.test", "path=/oauth2")}`,

@@ -2,6 +2,7 @@ import { invalid } from "../../../../base/error.ts";
 import { listNewReferences, proxyPorts } from "../../../../model/http/claims.ts";
 import { decodeContent } from "../../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
+import { findBypassedPath } from "../../../../model/http/inherited-access.ts";
 import { accessKeys, getRouteLabel, isRestriction } from "../../../../model/http/route.ts";
 import { describeMissingAuthRoute, findAuthRoute } from "../../../../model/http/route-options.ts";
 import { listLabeledRoutes, listWeakenedUrls } from "../../../../model/http/serving-route.ts";
@@ -23,7 +24,7 @@ import {
   listRouteConflicts,
   listUrlSharers,
 } from "../../../store/routes.ts";
-import { isRevisionStep, type ServiceCheck } from "../../feature.ts";
+import { isRevisionStep, rejectNewRisk, type ServiceCheck } from "../../feature.ts";
 
 /**
  * Validates the HTTP routes of a spec returned by `resolveSpec`, and returns warnings. Conflicts within a stack are
@@ -38,6 +39,7 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
   rejectExclusiveNetwork(draft, spec);
   requireMatchingCertificates(draft, spec, check);
   requireAuthRoutes(draft, spec, check);
+  rejectNewRisk((each) => describeBypassedPath(draft, each, service), spec, check);
   const blockingConflict = check.isDeploy === true ? undefined : findBlockingConflict(draft, spec, check.service);
   if (blockingConflict !== undefined) throw invalid(blockingConflict);
   if (isRevisionStep(check)) return [];
@@ -47,6 +49,15 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: ServiceCheck
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(check.beforeRevision ?? draft)),
     ...(check.service ? listStaleProxyWarnings(draft, check.service, spec) : []),
   ];
+}
+
+function describeBypassedPath(draft: Draft, spec: ServiceSpec, service: Service | undefined): string | undefined {
+  const { routes } = getServiceSettings(spec);
+  if (!routes.some(({ path, hosts }) => path !== "/" && hosts.some((host) => host.startsWith("*")))) return undefined;
+  const bypass = findBypassedPath(spec.Labels, listUrlSharers(draft, service, spec).flatMap(listLabeledRoutes));
+  if (bypass === undefined) return undefined;
+  const { host, source, route, key } = bypass;
+  return `label ${getRouteLabel(source.name, key)} would not protect ${host}${source.path}, because the route of an exact host takes precedence over a wildcard: add ${host} to ${getRouteLabel(source.name, "host")}, or set ${getRouteLabel(route.name, key)} to "off"`;
 }
 
 /** A proxy keeps its last configuration while skeind is stopped or disconnected, and its node then counts as down. */
