@@ -1,4 +1,5 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import { awaitsEncryption } from "../../model/network/encryption.ts";
 import type { Service } from "../../model/service/service.ts";
 import {
   type AssignmentItem,
@@ -107,7 +108,8 @@ export class Assigner {
     const networks = own.networks.flatMap((id) => this.#networks.get(id)?.part ?? []);
     const view = this.#view();
     const proxy = this.#proxy?.getPart(view, nodeId);
-    const shared = [this.#peers, this.#ingress, ...networks];
+    const ingress = awaitsEncryption(view.cluster(), nodeId) ? [] : [this.#ingress];
+    const shared = [this.#peers, ...ingress, ...networks];
     return proxy === undefined ? { own: own.items, shared } : { own: own.items, shared: [...shared, proxy], proxy };
   }
 

@@ -33,7 +33,10 @@ export function advanceEncryption(draft: Draft, nodes: readonly Node[], context:
     if (cluster === undefined) return;
     const phase = getNextPhase(draft, cluster, nodes);
     if (phase === cluster.encryption?.phase) return;
-    storeEncryption(draft, phase === undefined ? {} : { phase }, context);
+    // While the nodes switch, those that are still probing would reply to a waiting node in plaintext.
+    const waitingNodes =
+      phase === "on" || !shouldEncrypt(cluster, nodes) ? undefined : cluster.encryption?.waitingNodes;
+    storeEncryption(draft, phase === undefined ? {} : { phase, ...(waitingNodes && { waitingNodes }) }, context);
   }
 }
 

@@ -1,3 +1,5 @@
+import type { View } from "../cluster/view.ts";
+import { awaitsEncryption } from "../network/encryption.ts";
 import type { Node } from "../node/node.ts";
 
 /**
@@ -7,8 +9,8 @@ import type { Node } from "../node/node.ts";
 export const ingressLabel = "skein.ingress";
 
 /** Returns the nodes that must run the proxy if the cluster has routes. The list includes nodes that are down. */
-export function listIngressNodes(view: { nodes(): Iterable<Node> }): readonly Node[] {
-  const nodes = [...view.nodes()];
+export function listIngressNodes(view: Pick<View, "nodes" | "cluster">): readonly Node[] {
+  const nodes = [...view.nodes()].filter(({ id }) => !awaitsEncryption(view.cluster(), id));
   const hasLabeledIngressNodes = nodes.some(isSelectedForIngress);
   return nodes.filter((node) => isIngressNode(node, hasLabeledIngressNodes));
 }

@@ -37,7 +37,7 @@ export interface ClusterEncryption {
   readonly covers: "nothing" | "networks" | "mesh";
   /** Absent while only the networks with the `encrypted` option use WireGuard. */
   readonly phase?: EncryptionPhase;
-  /** The nodes that get no networked tasks during `probing`, because their traffic would be the first to be exposed. */
+  /** The nodes whose traffic would be the first to be exposed. See `awaitsEncryption`. */
   readonly waitingNodes?: readonly NodeId[];
   /** WireGuard's UDP port on every node. */
   readonly port: number;
@@ -111,6 +111,14 @@ export function isClusterEncrypted(holder: Pick<Cluster, "encryption"> | undefin
 /** Returns whether the nodes accept both plaintext and encrypted traffic. */
 export function isEncryptionChanging(holder: Pick<Cluster, "encryption"> | undefined): boolean {
   return holder?.encryption?.phase === "probing" || holder?.encryption?.phase === "switching";
+}
+
+/**
+ * Whether the node must exchange no traffic of tasks yet. Such a node gets no networked tasks, no ports of the routing
+ * mesh and no HTTP routes until every node sends encrypted traffic.
+ */
+export function awaitsEncryption(cluster: Pick<Cluster, "encryption"> | undefined, id: NodeId): boolean {
+  return cluster?.encryption?.waitingNodes?.includes(id) === true;
 }
 
 export function isMeshEncrypted(holder: Pick<Cluster, "encryption"> | undefined): boolean {

@@ -45,10 +45,14 @@ export function getUnreachableReason(node: Node): string | undefined {
   if (reachability === "probing")
     return isBehindNat ? "it is behind NAT, and its connectivity check has not finished yet" : undefined;
   if (reachability === "workers" && !isBehindNat) return undefined;
+  const prefix = `overlay traffic cannot reach it at ${dataPathAddress}`;
+  const { phase } = node.description?.encryption ?? {};
+  if (phase === "on" || phase === "switching")
+    return `${prefix}: the cluster is encrypted, so open WireGuard's port (4790/udp by default) between the nodes (\`skein doctor\` has details)`;
   const fix = connectsThroughNat(node)
     ? `it connects from ${status.address}, so rejoin the node with --advertise-addr set to that address (1:1 NAT), or enable encryption for the swarm`
     : "check the address and open the data plane's UDP port (`skein doctor` has details)";
-  return `overlay traffic cannot reach it at ${dataPathAddress}: ${fix}`;
+  return `${prefix}: ${fix}`;
 }
 
 /**

@@ -2,10 +2,12 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
+import { listIngressNodes } from "../../../model/http/ingress-node.ts";
 import { type EncryptionPhase, getVni, type NodeEncryption } from "../../../model/network/encryption.ts";
 import { getEncryptionStatus } from "../../../model/network/encryption-progress.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { versionLabel } from "../../../model/node/node.ts";
+import { getUnreachableReason } from "../../../model/node/reachability.ts";
 import { parseDescription } from "../../../model/parse/node-message.ts";
 import { isAssigned, isDesiredAlive } from "../../../model/task/task.ts";
 import { token } from "../../../overlay-net/nft/script.ts";
@@ -29,8 +31,12 @@ class Swarm extends TestLeader {
     return this.encryption?.phase;
   }
 
+  get problems() {
+    return feature.findClusterProblems?.(this.state, this.now) ?? [];
+  }
+
   get alerts(): readonly string[] {
-    return feature.findClusterProblems?.(this.state, this.now).map(({ cause }) => cause) ?? [];
+    return this.problems.map(({ cause }) => cause);
   }
 
   /** Omitting `encryption` simulates a node that runs an older version. */
@@ -168,8 +174,51 @@ test("gives the first public nodes of a private cluster no networked tasks until
       .map(({ nodeId }) => nodeId)
       .sort();
   expect(listNodesInUse()).toEqual(["m1", "w1"]);
-  harness.confirm("probing", "m1", "w1", "p1", "p2");
-  expect(listNodesInUse()).toEqual(["m1", "p1", "p2", "w1"]);
+  expect(harness.confirm("probing", "m1", "w1", "p1", "p2")).toBe("switching");
+  harness.node("p3", capableNode);
+  expect(listNodesInUse()).toEqual(["m1", "w1"]);
+  harness.confirm("switching", "m1", "w1", "p1", "p2", "p3");
+  expect(listNodesInUse()).toEqual(["m1", "p1", "p2", "p3", "w1"]);
+});
+
+test("lets only the private nodes forward requests to published ports and routes until the cluster is encrypted", () => {
+  const harness = pair().node("p1", capableNode).node("w2", capableNode);
+  harness.service("port=8080:80", "skein.http.host=a.test", "skein.http.port=80");
+  const assigner = new Assigner(() => harness.state, managerFeatures);
+  harness.onApplied = (changes) => void assigner.onCommit(changes);
+  const names = ["m1", "p1", "w1", "w2"];
+  const listReceivers = (prefix: string): readonly string[] =>
+    names.filter((name) =>
+      assigner
+        .getAssignments(asId(name))
+        ?.shared.some((part) => [...part.keys()].some((key) => key.startsWith(prefix))),
+    );
+  const listForwarders = () => [
+    listReceivers("port/"),
+    listReceivers("routes/"),
+    listIngressNodes(harness.state)
+      .map(({ id }) => id)
+      .sort(),
+  ];
+  expect(listForwarders()).toEqual(Array(3).fill(["m1", "w1", "w2"]));
+  harness.node("p1", { ...capableNode, phase: "probing", unreachedPeers: ["m1"] });
+  expect(harness.problems).toMatchObject([{ title: "Node p1 serves no traffic until the cluster is encrypted" }]);
+  harness.confirm("probing", ...names);
+  expect(listForwarders()).toEqual(Array(3).fill(["m1", "w1", "w2"]));
+  harness.confirm("switching", ...names);
+  expect(listForwarders()).toEqual(Array(3).fill(names));
+});
+
+test("names WireGuard's port when a node of an encrypted cluster is unreachable", () => {
+  const node = assertPresent(
+    pair()
+      .node("w1", { ...capableNode, phase: "on" })
+      .state.node(asId("w1")),
+    "w1",
+  );
+  const description = { ...assertPresent(node.description, "the description"), meshReach: "none" } as const;
+  for (const address of [node.dataPathAddress, "203.0.113.9"])
+    expect(getUnreachableReason({ ...node, description, status: { ...node.status, address } })).toContain("4790/udp");
 });
 
 test("switches an existing cluster on public addresses once its last node is upgraded", () => {

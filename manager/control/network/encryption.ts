@@ -52,8 +52,10 @@ export function admitNode(
   const [cluster, others] = [getCluster(draft), [...draft.nodes()]];
   const { waitingNodes = [] } = cluster.encryption ?? {};
   const nodes = [...others, node];
-  if (isClusterEncrypted(cluster) || !shouldEncrypt(cluster, nodes) || !usePublicAddresses(nodes)) return;
-  if (usePublicAddresses(others.filter(({ id }) => !waitingNodes.includes(id)))) return;
+  const { phase = "probing" } = cluster.encryption ?? {};
+  const active = others.filter(({ id }) => !waitingNodes.includes(id));
+  if (phase === "on" || !shouldEncrypt(cluster, nodes)) return;
+  if (usePublicAddresses(active) || !usePublicAddresses([...active, node])) return;
   for (const each of nodes) {
     const problem = findMissingSupport(each);
     if (problem === undefined) continue;
@@ -65,7 +67,7 @@ export function admitNode(
   rejectPublishedPort(draft, getEncryptionPort(cluster));
   storeEncryption(
     draft,
-    others.length === 1 ? { phase: "on" } : { phase: "probing", waitingNodes: [...waitingNodes, node.id] },
+    others.length === 1 ? { phase: "on" } : { phase, waitingNodes: [...waitingNodes, node.id] },
     context,
   );
 }

@@ -4,9 +4,11 @@ import {
   affectsOtherRoutes,
   getInheritedAccess,
   type InheritedAccess,
+  listSourceStacks,
 } from "../../../../model/http/inherited-access.ts";
 import type { DownNodeItem } from "../../../../model/http/proxy-items.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
+import { awaitsEncryption } from "../../../../model/network/encryption.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { FaultGuard } from "../../../assign/fault-guard.ts";
@@ -44,14 +46,16 @@ export class ProxyPart implements ProxyAssignments {
 
   getPart(view: IndexedView, nodeId: NodeId): SharedPart | undefined {
     const node = this.#isEmpty ? undefined : view.node(nodeId);
-    return node !== undefined && isIngressNode(node, view.has("node", "ingress", "selected")) ? this.#part : undefined;
+    const mayServe = ({ id }: Node): boolean => !awaitsEncryption(view.cluster(), id);
+    if (node === undefined || !mayServe(node)) return undefined;
+    return isIngressNode(node, view.find("node", "ingress", "selected").some(mayServe)) ? this.#part : undefined;
   }
 
   update(view: IndexedView, changes: readonly RowChange[], changedServices: Iterable<ServiceId>): boolean {
     const { version } = this.#part;
     const serviceIds = new Set([...changedServices].filter((id) => this.#fileIdsByService.has(id)));
     let hasNewSelection = false;
-    const stacksWithNewAccess = new Set<string | undefined>();
+    const stacksWithNewAccess = new Set<string>();
     for (const change of changes) {
       if (change.table === "task") continue; // `changedServices` covers changes of the backends.
       this.#guard.make(change.row ?? change.before ?? change, () => {
@@ -61,14 +65,15 @@ export class ProxyPart implements ProxyAssignments {
         } else if (change.table === "service") {
           if (getRoutes(change.row).length + getRoutes(change.before).length > 0) serviceIds.add(asId(change.id));
           for (const { spec } of listAccessChanges(change.before, change.row))
-            stacksWithNewAccess.add(spec.Labels[stackLabel]);
+            stacksWithNewAccess.add(spec.Labels[stackLabel] ?? "");
         } else for (const { id } of findFileUsers(view, change)) serviceIds.add(id);
       });
     }
     if (stacksWithNewAccess.size > 0) {
       const routed = view.find("service", "trait", "routed");
       this.#access = getInheritedAccess(routed);
-      for (const { id, spec } of routed) if (stacksWithNewAccess.has(spec.Labels[stackLabel])) serviceIds.add(id);
+      for (const { id, spec } of routed)
+        if (listSourceStacks(spec).some((stack) => stacksWithNewAccess.has(stack))) serviceIds.add(id);
     }
     this.#refresh(view, serviceIds);
     return this.#part.version !== version || (hasNewSelection && !this.#isEmpty);
