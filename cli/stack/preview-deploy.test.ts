@@ -219,6 +219,18 @@ secrets: { key: { name: !reset null } }`,
     expect(stderr).toContain("a preview cannot have a fixed subnet");
   });
 
+  test("lets production ask for the subnet that a preview was given", async () => {
+    await deploy("--preview pr42");
+    const subnet = cluster.world.state.networkByName("shop--pr42_default")?.subnet;
+    write(
+      "blog.yml",
+      `services: { web: { image: web } }\nnetworks: { default: { ipam: { config: [{ subnet: ${subnet} }] } } }`,
+    );
+    const { exitCode, stderr } = await deploy("-c blog.yml blog");
+    expect(exitCode, stderr).toBe(0);
+    expect((await run(`network create --driver overlay --subnet ${subnet} third`)).stderr).toContain("Pool overlaps");
+  });
+
   test("rejects standby copies, schedules and backups after the deploy", async () => {
     await deploy("--preview pr42");
     for (const change of ["skein.standby=30s shop--pr42_db", "skein.schedule.suspend=false shop--pr42_invoices"])

@@ -2,6 +2,7 @@ import type { NodeId } from "../../base/id.ts";
 import { isGlobal } from "../../model/cluster/replica.ts";
 import { volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
 import { listActiveSpecs } from "../../model/release/hold.ts";
+import { isPreviewService } from "../../model/stack/preview.ts";
 import { isDeletedCopy, mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { listSpecMounts } from "../../model/volume/data-mount.ts";
 import type { UsedVolume } from "../../model/volume/used-volume.ts";
@@ -28,7 +29,9 @@ export function buildUsedVolumes(view: IndexedView, nodeId: NodeId): { readonly 
     const isSpare = mounts.some(
       (mount) => mount.kind === "anonymous" && (copy.content !== "data" || "releasedAt" in mount),
     );
-    const isFollowed = users.some(({ spec }) => !isGlobal(spec) && spec.Labels[volumeAffinityLabel] !== "off");
+    const isFollowed = users.some(
+      ({ spec }) => !isGlobal(spec) && spec.Labels[volumeAffinityLabel] !== "off" && !isPreviewService(view, { spec }),
+    );
     return [{ name: copy.name, services, isNeeded: mayHoldLocalData(copy) && isFollowed && !isSpare }];
   });
   return usedVolumes.length === 0 ? {} : { usedVolumes: usedVolumes.sort((a, b) => (a.name < b.name ? -1 : 1)) };

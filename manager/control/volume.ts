@@ -8,6 +8,7 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { isPreviewService } from "../../model/stack/preview.ts";
 import { isAssigned, isDesiredAlive, isLive, markAbandoned, type Task } from "../../model/task/task.ts";
 import {
   attractsTasks,
@@ -243,9 +244,9 @@ export function rejectRemovalWithData(draft: Draft, { id, force }: Command & { k
   const node = draft.node(id);
   if (force || node?.status.state !== "down" || node.spec.Role === "manager") return;
   const findUsers = createUserLookup(draft);
+  const needsData = (service: Service): boolean => followsVolumes(service) && !isPreviewService(draft, service);
   const neededCopies = [...draft.volumes()].filter(
-    (copy) =>
-      copy.nodeId === id && mayHoldLocalData(copy) && !isDeletedCopy(copy) && findUsers(copy).some(followsVolumes),
+    (copy) => copy.nodeId === id && mayHoldLocalData(copy) && !isDeletedCopy(copy) && findUsers(copy).some(needsData),
   );
   if (neededCopies.length === 0) return;
   const names = neededCopies.slice(0, 10).map(({ name }) => name);

@@ -19,7 +19,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
-import { findPreview } from "../../model/stack/preview.ts";
+import { findPreview, isPreviewService } from "../../model/stack/preview.ts";
 import { type IndexName, nameKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 import { getHostNames, requireRoutesWithinLimits } from "./route-limits.ts";
@@ -267,8 +267,12 @@ function requireOwnHost(
   // A stack and its previews may overlap through a wildcard. The proxy prefers the exact host.
   const isParent = (parent: SharedSpec, child: SharedSpec): boolean =>
     findPreview(view, child.Labels)?.parent === getStack(parent);
+  // A preview keeps no other stack from adding a wildcard either.
+  const yields = (other: Service): boolean => isPreviewService(view, other) && !isPreviewService(view, { spec });
   const overlapping =
-    wildcard === undefined ? listHolders("coveringWildcardStack", host) : listHolders("hostStack", wildcard);
+    wildcard === undefined
+      ? listHolders("coveringWildcardStack", host).filter((other) => !yields(other))
+      : listHolders("hostStack", wildcard);
   const [holder] = [
     ...listHolders("hostStack", host),
     ...overlapping.filter((other) => !isParent(spec, other.spec) && !isParent(other.spec, spec)),

@@ -59,3 +59,10 @@ export function findPreview(view: Pick<StackView, "stack">, labels: Labels): Pre
   const stack = labels[stackLabel];
   return stack === undefined ? undefined : view.stack(stack)?.preview;
 }
+
+export function isPreviewService(
+  view: Pick<StackView, "stack">,
+  { spec }: { readonly spec: { readonly Labels: Labels } },
+): boolean {
+  return findPreview(view, spec.Labels) !== undefined;
+}

@@ -2,6 +2,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { getNodeName } from "../../../model/node/description.ts";
+import { isPreviewService } from "../../../model/stack/preview.ts";
 import { isDeletedCopy, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
 import { listStandbyCopies } from "../../../model/volume/standby.ts";
 import type { IndexedView } from "../../store/reads.ts";
@@ -14,7 +15,8 @@ import { describeStandbyOf } from "../../volume/recovery.ts";
 export function listNodeLosses(view: IndexedView, id: NodeId): readonly Loss[] {
   const [findUsers, hostname] = [createUserLookup(view), getNodeName(view, id)];
   const data = [...view.volumes()].flatMap((copy): readonly Loss[] => {
-    const users = copy.nodeId === id && hasData(copy) ? findUsers(copy).filter(followsVolumes) : [];
+    if (copy.nodeId !== id || !hasData(copy)) return [];
+    const users = findUsers(copy).filter((service) => followsVolumes(service) && !isPreviewService(view, service));
     const names = users.map(({ spec }) => spec.Name).join(", ");
     const Message = `the data of volume ${copy.name} on ${hostname} becomes unavailable, and service ${names} waits until the host rejoins: to keep the data, move or recover the service first`;
     return users.length === 0 ? [] : [{ Kind: "data", Name: toLossName("data", copy.name), Message }];

@@ -1,7 +1,9 @@
 import { parseSubnet } from "../../../base/ip/ipv4.ts";
 import { parseSubnet6 } from "../../../base/ip/ipv6.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { getVni } from "../../../model/network/encryption.ts";
 import type { Network } from "../../../model/network/network.ts";
+import { findPreview } from "../../../model/stack/preview.ts";
 import { type Block, SubnetSet, toBlock } from "../../../overlay-net/ipam/subnet-set.ts";
 import { allocateVni } from "../../../overlay-net/ipam/vni.ts";
 import { getNetworkSubnets } from "../check.ts";
@@ -17,14 +19,20 @@ interface Identifiers {
  * outdated once a network has been removed, or the creation of a network has failed.
  */
 export class NetworkAllocations {
-  /** A user may request the subnet or VXLAN ID of a removed network. */
+  /**
+   * A user may request the subnet or VXLAN ID of a removed network, and the subnet of a preview's network. Overlay
+   * networks are isolated from each other, and no task of production is on the network of a preview.
+   */
   readonly active: Identifiers;
   /** Automatic allocation avoids removed networks too, because new tasks would wait until the old tasks have stopped. */
   readonly all: Identifiers;
   #lastVni: number | undefined;
 
-  constructor(networks: readonly Network[]) {
-    this.active = collect(networks.filter(({ removedAt }) => removedAt === undefined));
+  constructor(view: Pick<View, "networks" | "stack">) {
+    const networks = [...view.networks()];
+    const active = networks.filter(({ removedAt }) => removedAt === undefined);
+    const permanent = active.filter(({ kind, spec }) => kind !== "overlay" || !findPreview(view, spec.Labels));
+    this.active = { ...collect(permanent), vnis: new Set(active.map(getVni)) };
     this.all = collect(networks);
   }
 

@@ -39,7 +39,7 @@ export function createNetwork(draft: Draft, requested: NetworkSpec, context: Con
   if (existing !== undefined && isSameStackObject(existing.spec, spec) && isSame(existing.spec, spec))
     return { id: existing.id, warnings: [] };
   rejectDuplicate(draft, spec);
-  const used = context.networkAllocations ?? new NetworkAllocations([...draft.networks()]);
+  const used = context.networkAllocations ?? new NetworkAllocations(draft);
   if (localDrivers.includes(spec.Driver)) {
     const created = createLocalNetwork(draft, spec, used, context);
     return { ...created, warnings: [...created.warnings, ...getMissingEncryptionWarnings(draft, spec)] };

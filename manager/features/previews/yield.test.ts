@@ -1,12 +1,15 @@
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { buildUsedVolumes } from "../../assign/used-volumes.ts";
 import { managerFeatures } from "../../control/test/features.ts";
 import { VirtualLeader } from "../../io/controller/test/virtual-leader.ts";
 import { RouteScenario, route } from "../../plan/scenario/routes.ts";
 import { StackClient } from "../stacks/test/client.ts";
+import { assignments } from "./assignments.ts";
 import { createDiskController } from "./io/disk-controller.ts";
 
 let scenario: RouteScenario;
@@ -39,13 +42,32 @@ test("keeps no task of a preview available during a drain", async () => {
   expect(scenario.run("update shop--pr1_web skein.min-available=1")).toContain("must not delay a drain");
 });
 
-test("lets only the parent stack cover the host of a preview with a wildcard", async () => {
+test("lets the parent stack cover the host of a preview with a wildcard", async () => {
   await deployPreview(route("pr1-preview.shop.test"));
-  expect(scenario.run(`create other ${route("*.shop.test")}`)).toContain("is in use");
   await deployProduction(route("*.shop.test"));
   await deployPreview(route("pr1-preview.shop.test,pr1-preview-api.shop.test"));
   expect(getService("shop").spec.Labels["skein.http.host"]).toBe("*.shop.test");
   expect(getService("shop--pr1").spec.Labels["skein.http.host"]).toContain("api");
+});
+
+test("lets another stack add a wildcard above a preview, but lets no new preview into that wildcard", async () => {
+  await deployPreview(route("pr1-preview.shop.test"));
+  expect(scenario.run(`create other ${route("pr1-preview.shop.test", "path=/a")}`)).toContain("is in use");
+  scenario.run(`create other ${route("*.shop.test")}`);
+  expect(scenario.world.state.serviceByName("other")).toBeDefined();
+  await expect(deployPreview(route("pr1-preview-api.shop.test"))).rejects.toThrow("is in use");
+});
+
+test("applies the protection of the parent's wildcard to a preview, and follows its changes", async () => {
+  const assigner = new Assigner(() => scenario.world.state, managerFeatures);
+  scenario.world.onApplied = (changes) => void assigner.onCommit(changes);
+  const getAssigned = () =>
+    assigner.getAssignments(asId("w1"))?.proxy?.get(`routes/${getService("shop--pr1").id}`)?.item;
+  await deployProduction(route("*.shop.test", "allow=192.0.2.0/24"));
+  await deployPreview(route("pr1-preview.shop.test"));
+  expect(getAssigned()).toMatchObject({ routes: [{ allow: ["192.0.2.0/24"] }] });
+  scenario.run("update shop_web skein.http.allow=192.0.2.1");
+  expect(getAssigned()).toMatchObject({ routes: [{ allow: ["192.0.2.1"] }] });
 });
 
 test("moves the port of a preview when production asks for that port", async () => {
@@ -68,4 +90,42 @@ test("stops a preview, but not production, when the disk of their node is nearly
   scenario.describe("w1", { fullDisks: ["/var/lib/docker"] });
   await leader.clock.advance(5_000);
   expect(listStopped()).toEqual(["shop--pr1"]);
+});
+
+test("limits the stop grace period of a preview, so that a drain does not wait for it", async () => {
+  await deployPreview(onW1);
+  const { state } = scenario.world;
+  const task = assertPresent([...state.tasks()][0], "the task");
+  const { own } = assertPresent(new Assigner(() => state, managerFeatures).getAssignments(asId("w1")), "w1");
+  const item = assertPresent(
+    [...own.values()].find((each) => each.kind === "task"),
+    "the assignment",
+  );
+  const getAssigned = (StopGracePeriod: number) => {
+    const spec = { ...item.spec, ContainerSpec: { ...item.spec.ContainerSpec, StopGracePeriod } };
+    return assignments.extendTask?.(state, undefined, task, { ...item, spec }).spec.ContainerSpec.StopGracePeriod;
+  };
+  expect([getAssigned(1e9), getAssigned(3_600e9)]).toEqual([1e9, 60e9]);
+});
+
+test("does not advise a random port for the database of a preview, which would be rejected too", async () => {
+  await expect(deployPreview("port=5432:5432")).rejects.toThrow(/port 5432 is fixed: set "ports: !reset \[\]"$/);
+});
+
+test.each(["", " force"])("lets a node leave and be removed%s although it stores a preview's data", async (force) => {
+  const run = (lines: string) => lines.split("; ").map((line) => scenario.run(line));
+  run("store w1; holds w1");
+  const client = new StackClient(scenario.world, undefined, "shop--pr1");
+  const VolumeOptions = { Labels: { [stackLabel]: "shop--pr1" } };
+  const Mounts = [{ Type: "volume", Source: "shop--pr1_data", Target: "/data", VolumeOptions }] as const;
+  const Services = client.toServices({ web: onW1 }).map(({ Spec, ...service }) => {
+    const ContainerSpec = { ...Spec.TaskTemplate.ContainerSpec, Mounts };
+    return { ...service, Spec: { ...Spec, TaskTemplate: { ...Spec.TaskTemplate, ContainerSpec } } };
+  });
+  await client.deploy({}, { Services, Preview: {} });
+  run("work; holds w1 shop--pr1_data");
+  expect.soft(buildUsedVolumes(scenario.world.state, asId("w1")).usedVolumes).toMatchObject([{ isNeeded: false }]);
+  run("kill w1");
+  scenario.world.mustRun({ kind: "removeNode", id: asId("w1"), force: force !== "" });
+  expect(scenario.world.state.node(asId("w1"))).toBeUndefined();
 });

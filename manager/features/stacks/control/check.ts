@@ -176,7 +176,7 @@ function* createNetworks(
   const hasNew = specs.some(({ Name }) => draft.networkByName(Name) === undefined);
   const context = {
     ...actor.context,
-    ...(hasNew && { networkAllocations: new NetworkAllocations([...draft.networks()]) }),
+    ...(hasNew && { networkAllocations: new NetworkAllocations(draft) }),
   };
   return yield* mapPausably(specs, (spec) => createNetwork(draft, spec, { ...actor, context }, warnings));
 }
