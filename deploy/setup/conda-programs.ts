@@ -45,6 +45,16 @@ export async function findOrInstallMongodb(): Promise<readonly string[]> {
   return [...["mongodump", "mongorestore", "mongoexport"].map((name) => `${tools}/${name}`), server];
 }
 
+/** Returns the directory of MySQL's programs. Debian has only MariaDB. */
+export async function installMysql(): Promise<string> {
+  return dirname(await install("mysqld", "mysql-server", "mysql-client"));
+}
+
+/** Returns the directory of a newer major version than Debian's. */
+export async function installNewestPostgres(): Promise<string> {
+  return dirname(await install("postgres", "postgresql>=18"));
+}
+
 async function findOrInstall(name: string, spec: string): Promise<string> {
   return (await find(name)) || install(name, spec);
 }

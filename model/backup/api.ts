@@ -73,8 +73,10 @@ export interface BackupStatus {
   readonly Mode?: BackupMode;
   readonly Schedule?: string;
   readonly Keep?: string;
-  /** The mount sources that are backed up. A source may be a template. */
+  /** The mount sources that the next backup will contain. A source may be a template. */
   readonly Volumes?: readonly string[];
+  /** The volumes and host paths that the last successful backup of a replica contains. */
+  readonly BackedUpVolumes: readonly string[];
   readonly NextRunAt?: string;
   /**
    * The time of the last successful backup. If the service has several replicas, this is the earliest such time among

@@ -27,6 +27,7 @@ describe("labels", () => {
     ["skein.backup.verify=0 0 31 2 *", "label skein.backup.verify"],
     ["skein.backup.timezone=Mars", "label skein.backup.timezone"],
     ["skein.backup=on", 'the only value is "off"'],
+    ["skein.backup.dump=oracle", "not one of postgres, mysql, mariadb, mongo"],
     ["skein.backup.keep=7", "label skein.backup.keep"],
     ["skein.backup.keep=0d", "label skein.backup.keep"],
     ["skein.backup.keep=1d/2d", "uses a unit twice"],

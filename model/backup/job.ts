@@ -267,7 +267,7 @@ export interface JobReport {
   readonly otherFiles?: readonly string[];
   /** An error message from a dump or restore command that has exited with code 0. */
   readonly commandError?: string;
-  /** How much of the dump the restore command did not read. */
+  /** How much of the dump the restore command did not read. Only a node of version 0.4 completes such a job. */
   readonly unreadBytes?: number;
   /** Set if the backup was stored, but the repository may be the wrong one. */
   readonly repositoryWarning?: string;
@@ -292,6 +292,10 @@ export interface StateChunk {
   /** Standard base64. The file is already encrypted. */
   readonly data: string;
   readonly isLast: boolean;
+}
+
+export function describeUnreadDump(unreadBytes: number): string {
+  return `the restore command left the last ${unreadBytes} bytes of the dump unread: skein.backup.restore-command must load the whole dump from standard input; if it needs only a part, append "&& cat >/dev/null"`;
 }
 
 /** Whether restic has failed to write its temporary files or its cache, which are on the node and not on the target. */

@@ -55,7 +55,7 @@ export interface BackupRun
   readonly backupId?: string;
   /** The backup with the ID `backupId`, including its snapshots. This field is cleared when the run ends. */
   readonly backup?: StoredBackup;
-  /** The volumes that the run was authorized to replace. Only a restore or recovery has any. */
+  /** The volumes that a restore or recovery was authorized to replace, or that a backup has stored. */
   readonly volumes: readonly string[];
   /** For a restore: the dump is loaded into the running primary, and `volumes` is empty. */
   readonly loadsIntoPrimary?: true;
@@ -64,8 +64,6 @@ export interface BackupRun
   readonly downtimeMs?: number;
   readonly endedAt?: Instant;
   readonly error?: string;
-  /** See `SlotStatus.hasDumpError`. */
-  readonly hasDumpError?: true;
   /** See `SlotStatus.localWarning`. */
   readonly localWarning?: string;
   /** For a finished verification: the replica's status after it. Unlike a schedule, a run outlives its service. */
@@ -114,8 +112,8 @@ export interface BackupSchedule {
 export interface SlotStatus extends Pick<JobReport, "outsideData" | "repositoryWarning"> {
   /** Set if the last successful backup is on a disk of the node that made it. */
   readonly localWarning?: string;
-  /** Set if the last successful backup is a dump whose command has printed an error. */
-  readonly hasDumpError?: true;
+  /** The volumes that the last successful backup contains. Absent until version 0.5 has made a backup. */
+  readonly volumes?: readonly string[];
   /** Set while a run has been waiting for too long. */
   readonly delay?: { readonly runId: string; readonly at: Instant; readonly reason: string };
   /**

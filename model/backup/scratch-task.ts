@@ -1,7 +1,7 @@
 import { asId } from "../../base/id.ts";
 import { newMeta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
-import { backupLabel } from "../labels/features/backups.ts";
+import { getBackupPolicy } from "../labels/features/backups.ts";
 import { getServingService } from "../release/hold.ts";
 import { replicaRole } from "../task/role.ts";
 import type { Task } from "../task/task.ts";
@@ -18,13 +18,10 @@ export function getScratchTask(view: View, { id, job, service: subject, slot, me
     return undefined;
   // The job's commands were authorized for the spec that had them. After an update or a rollback that changed them, the
   // service may have privileges or secrets that their author must not get.
-  const { Labels } = service.spec;
-  const isCurrent = (command: string | undefined, label: string) => command === undefined || command === Labels[label];
-  if (
-    !isCurrent(spec.dump?.command, backupLabel.restoreCommand) ||
-    !isCurrent(spec.checkCommand, backupLabel.verifyCommand)
-  )
-    return undefined;
+  const { restoreCommand, verifyCommand } = getBackupPolicy(service.spec) ?? {};
+  const isCurrent = (command: string | undefined, current: string | undefined) =>
+    command === undefined || command === current;
+  if (!isCurrent(spec.dump?.command, restoreCommand) || !isCurrent(spec.checkCommand, verifyCommand)) return undefined;
   return {
     id: asId(id.padEnd(service.id.length, "0")),
     meta: newMeta(meta.createdAt),

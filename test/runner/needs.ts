@@ -73,6 +73,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
     "rsync",
   ],
   "test/e2e/databases/image.ts": ["postgresql", "sqlite"],
+  "test/e2e/databases/presets/servers.ts": [...kernelNeeds, "mount namespaces", "Debian mirror", "postgresql"],
   "test/e2e/databases/standby-clones.long.ts": ["xfs", "btrfs", "filefrag", "rsync"],
   "test/e2e/databases/standby-cost.long.ts": ["xfs", "rsync"],
   "test/e2e/databases/two-servers.long.ts": ["Debian mirror", "postgresql", "curl", "restic", "rsync", "haproxy"],

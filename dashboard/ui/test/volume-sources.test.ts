@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { matchesSource } from "../src/components/volume/volumes.ts";
+import { findBackupStatus, matchesSource } from "../src/components/volume/volumes.ts";
 
 test.each([
   ["data", "data", true],
@@ -11,4 +11,11 @@ test.each([
   ["db-{{.Task.Slot}}-db", "db-db", false],
 ])("checks whether the mount source %s matches the volume %s (expected: %s)", (source, name, expected) => {
   expect(matchesSource(source, name)).toBe(expected);
+});
+
+test("shows the time of a backup only for the volumes that the backup contains", () => {
+  const volumes = { Volumes: ["data", "added"], BackedUpVolumes: ["data", "anonymous"] };
+  const status = { Service: "db", Target: "nas", Suspended: false, Problems: [], LastGoodAt: "today", ...volumes };
+  const getTime = (Name: string): unknown => findBackupStatus({ Name, Services: ["db"] }, [status])?.LastGoodAt;
+  expect(["data", "added", "anonymous", "other"].map(getTime)).toEqual(["today", undefined, "today", undefined]);
 });

@@ -37,7 +37,7 @@ services:
         to: offsite
         schedule: "@daily"
         keep: 7d/4w/6m
-        command: pg_dump -U postgres postgres
+        command: pg_dump --clean --if-exists -U postgres postgres
         restore-command: psql -U postgres -q -v ON_ERROR_STOP=1 postgres
         verify: "@weekly"
         verify-command: psql -U postgres -c 'select count(*) from orders'

@@ -38,6 +38,7 @@ interface SpecContext extends ClusterViews {
  */
 const commandLabels = [
   ...probeLabels,
+  backupLabel.dump,
   backupLabel.command,
   backupLabel.restoreCommand,
   backupLabel.verifyCommand,

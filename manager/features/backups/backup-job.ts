@@ -11,6 +11,7 @@ import {
   type BackupPolicy,
   backupLabel,
   findUnmatchedSource,
+  getDumpCommand,
   selectBackupVolumes,
 } from "../../../model/labels/features/backups.ts";
 import { minAvailableLabel } from "../../../model/labels/min-available.ts";
@@ -180,7 +181,7 @@ function findOlderDumpCommand(view: View, service: ConfiguredService, task: Task
     ({ spec, specVersion }) =>
       spec !== undefined && specVersion !== undefined && !isOutdated(task, { ...service, spec, specVersion }, view),
   );
-  return (version?.spec?.Labels ?? task.serviceLabels)[backupLabel.command];
+  return getDumpCommand(version?.spec?.Labels ?? task.serviceLabels);
 }
 
 export const tooFewTasksError = `too few other tasks are running to stop this task (${minAvailableLabel})`;

@@ -2,14 +2,12 @@ import type { Feature } from "../feature.ts";
 import { backupStatusRoutes } from "./api/status-routes.ts";
 import { backupTargetRoutes } from "./api/target-routes.ts";
 import { findUnprotectedData } from "./covered-services.ts";
-import { getBackupWarnings } from "./deploy-warnings.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "./problems.ts";
 
 /** Backups of volumes, and scheduled backups of the cluster state. */
 export const backups: Feature = {
   loadManager: () => import("./manager.ts"),
   createRoutes: () => [...backupTargetRoutes(), ...backupStatusRoutes()],
-  getSpecWarnings: getBackupWarnings,
   findServiceProblems: findServiceBackupProblems,
   problemTables: ["backupSchedule", "backupTarget"],
   findClusterProblems: (view, now) => [

@@ -1,4 +1,5 @@
 import { type ManagerFeature, rejectNewRisk } from "../feature.ts";
+import { describeUnrestorableDump } from "./ambiguous-dump.ts";
 import { checkRestic } from "./api/doctor.ts";
 import { assignments } from "./assignments.ts";
 import { commands } from "./control/commands.ts";
@@ -14,6 +15,7 @@ export const managerFeature: ManagerFeature = {
   checkService: (draft, spec, check) => {
     const { service } = check;
     rejectNewRisk(describeMissingPause, spec, check);
+    rejectNewRisk(describeUnrestorableDump, spec, check);
     rejectUnknownTarget(draft, spec, service);
     return listPauseWarnings(draft, spec, service?.id);
   },

@@ -25,7 +25,7 @@ export function describeMissingPause(spec: ServiceSpec): string | undefined {
     (each) => policy.sources.includes(each.Source ?? "") && isDatabaseDirectory(spec, each),
   );
   if (mount === undefined) return undefined;
-  return `service ${spec.Name} has a database in ${mount.Target}, which may not start from a live backup: remove ${backupLabel.mode}=live, or back up a dump with ${backupLabel.command}`;
+  return `service ${spec.Name} has a database in ${mount.Target}, which may not start from a live backup: remove ${backupLabel.mode}=live, or back up a dump with ${backupLabel.dump} or ${backupLabel.command}`;
 }
 
 /** Announces the pause of the next backup if the last one was long, unless the user has chosen a limit. */
@@ -42,6 +42,6 @@ function describeLongPause(
   const { downtimeMs = 0 } = last ?? {};
   if (downtimeMs < longPauseMs) return [];
   return [
-    `each backup pauses service ${spec.Name} for about ${formatWaitTime(downtimeMs)}: back up a dump with ${backupLabel.command}, or accept the pause by setting ${backupLabel.maxDowntime}`,
+    `each backup pauses service ${spec.Name} for about ${formatWaitTime(downtimeMs)}: back up a dump with ${backupLabel.dump} or ${backupLabel.command}, or accept the pause by setting ${backupLabel.maxDowntime}`,
   ];
 }

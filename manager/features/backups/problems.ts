@@ -122,7 +122,8 @@ function checkFailures(
 
 /** Problems are sent to webhooks, and the output of a user's command or container can contain secrets. */
 function omitCommandOutput(error: string): string {
-  const pattern = /^(the (?:\w+ command|scratch container) (?:exited with code \S+|is unhealthy)): .*/s;
+  const pattern =
+    /^(the (?:\w+ command|scratch container) (?:exited with code \S+|is unhealthy|printed an error)): .*/s;
   return error.replace(pattern, '$1: "skein backup runs" shows the output');
 }
 
@@ -139,13 +140,6 @@ function checkFindings(id: string, status: SlotStatus, { about, name, selector, 
       level: missingData.some(isCertain) ? "error" : "warning",
       title: `The backups of ${name} are ${missingData.some(isCertain) ? "incomplete" : "empty"}`,
       cause: describeMissingData(missingData, spec),
-    },
-    status.hasDumpError === true && {
-      ...common,
-      id: `backup-incomplete/dump/${id}`,
-      title: `The last backup of ${name} may be incomplete`,
-      cause:
-        'a part of the dump command printed an error, although the command succeeded: "skein backup runs" shows it',
     },
     repositoryWarning !== undefined && {
       ...common,

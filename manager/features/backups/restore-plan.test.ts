@@ -5,6 +5,8 @@ import { isRunning } from "../../../model/task/task.ts";
 import { attractsTasks } from "../../../model/volume/copy-state.ts";
 import { findMove } from "../../../model/volume/switch.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { createDraft } from "../../store/draft.ts";
+import { apply } from "../../store/state.ts";
 import { minuteMs, Simulation } from "./control/test/simulation.ts";
 import { describeNewerCopies, describeUnusedCopies, findRestoreNode } from "./restore-plan.ts";
 
@@ -18,8 +20,23 @@ function withBackup(...options: readonly string[]): Simulation {
 }
 
 describe("a dump of a service with several volumes", () => {
+  /** Only version 0.4 has accepted such a service. */
+  function withAmbiguousDump(): Simulation {
+    const simulation = withBackup("skein.backup.command=dump");
+    const draft = createDraft(simulation.state);
+    const service = getServingService(simulation.service);
+    draft.put("service", { ...service, spec: serviceSpec("db", dump, service.spec) });
+    apply(simulation.state, {
+      index: simulation.state.index + 1,
+      nowMs: simulation.leader.now,
+      changes: draft.changes(),
+    });
+    simulation.changeLeader();
+    return simulation;
+  }
+
   test("is restored in place only into the volume that the user names", () => {
-    const simulation = withBackup(...dump);
+    const simulation = withAmbiguousDump();
     expect(() => simulation.restore("restoreService", "w1")).toThrow(/data or wal.*skein.backup.volumes=VOLUME db/);
     simulation.update("skein.backup.volumes=data");
     const id = simulation.restore("restoreService", "w1");
@@ -35,7 +52,7 @@ describe("a dump of a service with several volumes", () => {
   });
 
   test("is recovered on another node without that setting, because no volume there has data", () => {
-    const simulation = withBackup(...dump);
+    const simulation = withAmbiguousDump();
     simulation.setStatus("w1", "down");
     simulation.restore("recoverService", "w2");
     expect(listHosts(simulation.wait(minuteMs))).toEqual(["w2"]);

@@ -91,7 +91,7 @@ export function planRestoreJob(
     return { name, path, stagingName: `${toVolumeName(name)}.restore-${runId}`, ...(snapshot && { snapshot }) };
   });
   // Only the user's check can show that the application has accepted a dump.
-  const checkCommand = kind === "verify" || dump !== undefined ? policy?.verifyCommand : undefined;
+  const checkCommand = kind === "verify" ? policy?.verifyCommand : dump && policy?.trialCommand;
   const effect = kind === "restore" ? "keeps its current data" : "starts empty";
   const unusedParts = backup.parts.filter((part) => part.volume !== undefined && ![...parts.values()].includes(part));
   const lastFindings = view.backupSchedule(service.id)?.slots[input.slot]?.outsideData ?? [];
@@ -174,7 +174,7 @@ export function isDump({ parts }: StoredBackup): boolean {
  * Returns the mount sources of the volumes that a dump replaces, or undefined if the user has to name them. A dump does
  * not record which volumes it came from, and a wrong guess would empty a volume whose files are in no backup.
  */
-function findDumpSources(spec: ServiceSpec, volumes: readonly Mounted[]): readonly string[] | undefined {
+export function findDumpSources(spec: ServiceSpec, volumes: readonly Mounted[]): readonly string[] | undefined {
   if (backupLabel.volumes in spec.Labels) return selectBackupVolumes(spec, volumes).map(({ source }) => source);
   const writable = listWritable(spec, volumes);
   const isNamed = ({ source }: Mounted): boolean => getNodeVolumeSources(spec.TaskTemplate).includes(source);
@@ -197,7 +197,7 @@ function listWritable({ TaskTemplate }: ServiceSpec, volumes: readonly Mounted[]
   return volumes.filter(({ source }) => writable.includes(source) || !named.includes(source));
 }
 
-function listSpecVolumes({ TaskTemplate, Labels }: ServiceSpec): readonly Mounted[] {
+export function listSpecVolumes({ TaskTemplate, Labels }: ServiceSpec): readonly Mounted[] {
   const mounts = listSpecMounts(TaskTemplate, Labels).map(({ name, target }) => ({ source: name, path: target }));
   return mounts.filter(({ source }, index) => mounts.findIndex((other) => other.source === source) === index);
 }
@@ -208,9 +208,13 @@ export function isDumpAmbiguous(spec: ServiceSpec): boolean {
   return volumes.length > 0 && findDumpSources(spec, volumes) === undefined;
 }
 
-export function describeAmbiguousDump(spec: ServiceSpec, volumes = listSpecVolumes(spec)): string {
+export function listDumpChoices(spec: ServiceSpec, volumes = listSpecVolumes(spec)): readonly string[] {
   const named = getNodeVolumeSources(spec.TaskTemplate);
-  const choices = listWritable(spec, volumes).map(({ source, path }) => (named.includes(source) ? source : path));
+  return listWritable(spec, volumes).map(({ source, path }) => (named.includes(source) ? source : path));
+}
+
+export function describeAmbiguousDump(spec: ServiceSpec, volumes = listSpecVolumes(spec)): string {
+  const choices = listDumpChoices(spec, volumes);
   const fix = `run "skein service update --label-add ${backupLabel.volumes}=VOLUME ${spec.Name}", and add the setting to the compose file`;
   return `a dump of service ${spec.Name} cannot be restored until you name the volume that the dump replaces (${choices.join(" or ")}): ${fix}`;
 }

@@ -22,6 +22,7 @@ import type { Preview } from "../../../model/stack/preview.ts";
 const restoreLabels: readonly string[] = [
   backupLabel.to,
   backupLabel.mode,
+  backupLabel.dump,
   backupLabel.command,
   backupLabel.restoreCommand,
   backupLabel.verifyCommand,

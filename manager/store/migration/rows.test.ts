@@ -126,8 +126,13 @@ test.each([
   ["backupRun", { kind: "backup" }, { volumes: [] }],
   ["backupRun", { kind: "restore", backup: { parts } }, { volumes: ["data"] }],
   ["backupRun", { kind: "restore", backup: { parts }, volumes: ["wal"] }, { volumes: ["wal"] }],
-  ["backupSchedule", {}, { requiresAllData: false }],
-  ["backupSchedule", { requiresAllData: true }, { requiresAllData: true }],
+  ["backupSchedule", { slots: {} }, { requiresAllData: false }],
+  ["backupSchedule", { slots: {}, requiresAllData: true }, { requiresAllData: true }],
+  [
+    "backupSchedule",
+    { slots: { 1: { lastGoodAt: 5, hasDumpError: true } }, requiresAllData: true },
+    { slots: { 1: { lastGoodAt: 5, failures: { backup: { at: 5, error: "the dump command printed an error" } } } } },
+  ],
   ["backupTarget", { nodes: { n: { repositories: [] } } }, { nodes: { n: { repositories: [], directory: {} } } }],
   ["certificate", { attempts: [{ at: 1 }, { owner: "a" }] }, { attempts: [{ at: 1, owner: "" }, { owner: "a" }] }],
 ])("adds the required fields to a %s with %j", (table, old, fields) => {

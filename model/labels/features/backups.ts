@@ -2,12 +2,14 @@ import type { Instant } from "../../../base/clock.ts";
 import { parseDurationMs } from "../../../base/duration.ts";
 import { invalid } from "../../../base/error.ts";
 import type { BackupMode } from "../../backup/api.ts";
+import { type DumpPreset, dumpPresets } from "../../backup/dump-presets.ts";
 import { parseRetention, type Retention } from "../../backup/retention.ts";
 import type { Labels } from "../../cluster/meta.ts";
 import { getMode, type SharedSpec } from "../../service/service.ts";
 import type { ServiceSpec } from "../../service/spec.ts";
 import { isHostPath, listSpecMounts, normalizePath } from "../../volume/data-mount.ts";
 import { stackLabel } from "../affinity.ts";
+import { probeLabels } from "../checks.ts";
 import type { LabelGroup } from "../registry.ts";
 import { type Cron, getNextRun, validateCron } from "../schedule.ts";
 import { volumeAffinityLabel } from "../volume-affinity.ts";
@@ -31,6 +33,8 @@ export interface BackupPolicy {
   readonly maxAgeMs?: number;
   readonly verify?: Cron;
   readonly verifyCommand?: string;
+  /** The check before a restore. A preset needs none, because its restore stops at the first error. */
+  readonly trialCommand?: string;
 }
 
 export const backupLabel = {
@@ -40,6 +44,7 @@ export const backupLabel = {
   timezone: "skein.backup.timezone",
   keep: "skein.backup.keep",
   mode: "skein.backup.mode",
+  dump: "skein.backup.dump",
   command: "skein.backup.command",
   restoreCommand: "skein.backup.restore-command",
   volumes: "skein.backup.volumes",
@@ -180,10 +185,32 @@ function findUnsafeStackName({ Labels }: SharedSpec): string | undefined {
   return 'the stack name may contain only letters, digits, "_", "." and "-"';
 }
 
-type BackupCommandSettings = Pick<BackupPolicy, "mode" | "command" | "restoreCommand" | "verifyCommand">;
+type BackupCommandSettings = Pick<
+  BackupPolicy,
+  "mode" | "command" | "restoreCommand" | "verifyCommand" | "trialCommand"
+>;
+
+/** Returns the command of the label or the preset, without validating the other labels. */
+export function getDumpCommand(labels: Labels): string | undefined {
+  const preset = dumpPresets.get(labels[backupLabel.dump] ?? "");
+  return preset === undefined ? labels[backupLabel.command] : `${preset.prelude}\n${preset.dump}`;
+}
+
+function parsePreset(labels: Labels): DumpPreset | undefined {
+  const name = labels[backupLabel.dump];
+  if (name === undefined) return undefined;
+  const [preset, subject] = [dumpPresets.get(name), `label ${backupLabel.dump}`];
+  if (preset === undefined) throw invalid(`${subject}: "${name}" is not one of ${[...dumpPresets.keys()].join(", ")}`);
+  if (backupLabel.command in labels) throw invalid(`${subject} cannot be combined with ${backupLabel.command}`);
+  // A preset's restore drops all databases first, which is safe only in a scratch container.
+  if (probeLabels.some((label) => label.includes(".primary.") && label in labels))
+    throw invalid(`${subject} cannot be combined with a primary check: use ${backupLabel.command} instead`);
+  return preset;
+}
 
 function parseCommands(labels: Labels): BackupCommandSettings {
-  const [command, restoreCommand, verifyCommand] = [
+  const preset = parsePreset(labels);
+  const [, ownRestoreCommand, ownVerifyCommand] = [
     backupLabel.command,
     backupLabel.restoreCommand,
     backupLabel.verifyCommand,
@@ -192,6 +219,13 @@ function parseCommands(labels: Labels): BackupCommandSettings {
       throw invalid(`label ${label} must be a shell command`);
     return labels[label];
   });
+  const withPrelude = (script: string | undefined): string | undefined =>
+    preset === undefined || script === undefined ? script : `${preset.prelude}\n${script}`;
+  const command = getDumpCommand(labels);
+  const restoreCommand = withPrelude(ownRestoreCommand ?? preset?.restore);
+  const trialCommand = withPrelude(ownVerifyCommand);
+  // Dumping the restored database again reads every row.
+  const verifyCommand = trialCommand ?? withPrelude(preset && `{ ${preset.dump}\n} >/dev/null`);
   const requestedMode = labels[backupLabel.mode] ?? (command === undefined ? "pause" : "command");
   const mode = backupModes.find((candidate) => candidate === requestedMode);
   if (mode === undefined)
@@ -199,7 +233,9 @@ function parseCommands(labels: Labels): BackupCommandSettings {
   if (mode === "command" && command === undefined)
     throw invalid(`label ${backupLabel.mode}: the value "command" requires the label ${backupLabel.command}`);
   if (mode !== "command" && command !== undefined)
-    throw invalid(`label ${backupLabel.command} cannot be combined with ${backupLabel.mode}=${mode}`);
+    throw invalid(
+      `label ${preset ? backupLabel.dump : backupLabel.command} cannot be combined with ${backupLabel.mode}=${mode}`,
+    );
   if (backupLabel.maxDowntime in labels && mode !== "pause" && mode !== "stop")
     throw invalid(`label ${backupLabel.maxDowntime} applies only to the pause and stop modes`);
   if (command !== undefined && verifyCommand !== undefined && restoreCommand === undefined)
@@ -209,6 +245,7 @@ function parseCommands(labels: Labels): BackupCommandSettings {
     ...(command !== undefined && { command }),
     ...(restoreCommand !== undefined && { restoreCommand }),
     ...(verifyCommand !== undefined && { verifyCommand }),
+    ...(trialCommand !== undefined && { trialCommand }),
   };
 }
 

@@ -23,7 +23,10 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
   const getLeader = () => assertPresent(world.node("m1").node.presumedLeader(), "the leader").manager;
   const getStandby = () => [...getLeader().view().standbys()][0];
   const countPauses = (): number => world.node("w1").engine.calls.filter((call) => call.startsWith("pause")).length;
-  const listAlerts = () => findProblems(getLeader().view(), Date.now()).map(({ title, cause }) => `${title}: ${cause}`);
+  const listAlerts = () =>
+    findProblems(getLeader().view(), Date.now())
+      .filter(({ id }) => id !== "backup-missing")
+      .map(({ title, cause }) => `${title}: ${cause}`);
 
   /** Changes the volume, makes a refresh due, and waits for its result. Returns the number of pauses. */
   async function refresh(): Promise<number> {

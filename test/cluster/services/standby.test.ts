@@ -104,7 +104,9 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
 
   test("reports a problem while the task could not start on the standby's node", async () => {
     const listProblems = () =>
-      findProblems(assertPresent(world.node("m1").node.appliedRows(), "the cluster state"), Date.now());
+      findProblems(assertPresent(world.node("m1").node.appliedRows(), "the cluster state"), Date.now()).filter(
+        ({ id }) => id !== "backup-missing",
+      );
     const problem = expect.objectContaining({
       title: "The standby copy of db cannot be used",
       cause: "node w2: No such image: busybox",

@@ -200,7 +200,7 @@ test("a dump is listed as a backup only if the dump command succeeds, and the re
 test("a dump is not restored by a command that ignores it, or over files that it lacks", async () => {
   const restore = () => shop.attempt("m1", "skein backup restore --yes shop_db");
   await configure({ "restore-command": "head -n 50 | psql -q" });
-  expect((await restore()).stderr).toMatch(/left \d+ of the dump's \d+ bytes unread/);
+  expect((await restore()).stderr).toMatch(/left the last \d+ bytes of the dump unread/);
 
   await configure({ command: "pg_dump -Fc postgres", "restore-command": "pg_restore -d postgres" });
   await shop.exec("mkdir /data/uploads; echo photo > /data/uploads/1.jpg");
@@ -218,7 +218,7 @@ test("a dump is not restored by a command that ignores it, or over files that it
 test("a dump pipeline that fails raises an alert", async () => {
   await configure({ command: "pg_dump missing | gzip" });
   expect((await shop.attempt("m1", "skein backup run shop_db")).stderr).toContain('database "missing" does not exist');
-  expect(await skein("backup ls")).toContain("may be incomplete");
+  expect(await skein("backup ls")).toContain("the dump command printed an error");
 });
 
 test("canceling a backup kills its dump command", async () => {

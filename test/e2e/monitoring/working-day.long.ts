@@ -348,9 +348,9 @@ describe("the deployer's other actions", () => {
     const target = host === "w1" ? "w2" : "w1";
     await deployer.open("Volumes", "shop_data");
     await deployer.press("Backup settings");
-    await deployer.field("Retention").fill("");
+    await deployer.field("Retention").fill("all");
     await deployer.submit();
-    expect((await readApi<Service>("/services/shop_db")).Spec.Labels).not.toHaveProperty(["skein.backup.keep"]);
+    expect((await readApi<Service>("/services/shop_db")).Spec.Labels).toHaveProperty(["skein.backup.keep"], "all");
     await deployer.confirmAction("Verify", "skein backup verify");
     await deployer.waitForText("Verification completed");
     await deployer.press("Move");

@@ -1,7 +1,6 @@
 import { Transform, Writable } from "node:stream";
 import { dumpFileName, type LoadJob } from "../../../model/backup/job.ts";
 import type { JobContext, JobResult } from "./context.ts";
-import { requireMostlyRead } from "./loaded-dump.ts";
 import type { Repository } from "./restic/repository.ts";
 import { requireSuccessfulExit } from "./stream-jobs.ts";
 
@@ -45,15 +44,13 @@ export async function loadDump(
   const runCommand = async (): Promise<void> => {
     const result = await leases.execBetweenPauses(containerId, { command, input, signal: loadSignal });
     requireSuccessfulExit("restore", result, partialHint);
-    const { unreadBytes = 0, errorLine: commandError } = result;
-    findings = { ...(unreadBytes > 0 && { unreadBytes }), ...(commandError !== undefined && { commandError }) };
+    if (result.errorLine !== undefined) findings = { commandError: result.errorLine };
     input.resume();
   };
   // If restic fails, kill the command before closing its input. Otherwise it could commit a partial dump.
   const steps = [repository.dump(snapshot.id, dumpFileName, input, loadSignal), runCommand()];
   await Promise.all(steps.map((step) => step.catch((error: unknown) => failureController.abort(error))));
   failureController.signal.throwIfAborted();
-  requireMostlyRead(totalBytes, findings.unreadBytes ?? 0);
   if (checkCommand !== undefined) {
     const result = await leases.execBetweenPauses(containerId, { command: checkCommand, signal });
     requireSuccessfulExit("check", result, "; the dump was loaded, but the data may be incomplete");

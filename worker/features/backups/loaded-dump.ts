@@ -6,14 +6,6 @@ import { backupLabel } from "../../../model/labels/features/backups.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { getMountPoint } from "./context.ts";
 
-/** A small remainder is only a warning, because some commands skip a trailer, as `pg_restore` does in a tar archive. */
-export function requireMostlyRead(bytes: number, unreadBytes: number): void {
-  if (unreadBytes * 2 <= bytes) return;
-  throw new Error(
-    `the restore command left ${unreadBytes} of the dump's ${bytes} bytes unread: ${backupLabel.restoreCommand} must load the dump from standard input; if it needs only a part, append "&& cat >/dev/null"`,
-  );
-}
-
 /**
  * Checks that the restore command puts the dump into the volumes that it replaces. The service would otherwise start
  * without its data. Files that the application creates at startup prove nothing, so only later changes count.

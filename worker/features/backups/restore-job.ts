@@ -17,9 +17,10 @@ import { requireReplaceablePath } from "../../io/volumes/host-path.ts";
 import { requireNoNestedMounts, requireSpaceForCopies } from "../../io/volumes/installer/plan.ts";
 import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { type BackupHost, getMountPoint, type JobContext, type JobResult } from "./context.ts";
-import { DumpDestinations, requireMostlyRead } from "./loaded-dump.ts";
+import { DumpDestinations } from "./loaded-dump.ts";
 import type { ProgressCallback, Repository } from "./restic/repository.ts";
 import { removeScratchContainer, withScratchContainer } from "./scratch-container.ts";
+import { readPortTags } from "./server-ports.ts";
 import type { BackupStore } from "./store.ts";
 import { requireSuccessfulExit } from "./stream-jobs.ts";
 
@@ -151,8 +152,7 @@ async function fillStagingVolumes(
       if (containerId !== undefined && dump.command !== undefined) {
         const result = await engine.exec(containerId, { command: dump.command, input: stream, signal: loadSignal });
         requireSuccessfulExit("restore", result);
-        const { unreadBytes = 0, errorLine: commandError } = result;
-        findings = { ...(unreadBytes > 0 && { unreadBytes }), ...(commandError !== undefined && { commandError }) };
+        if (result.errorLine !== undefined) findings = { commandError: result.errorLine };
       }
       stream.resume(); // Read the rest of the dump, because restic verifies data as it is read.
     };
@@ -161,12 +161,12 @@ async function fillStagingVolumes(
     const steps = [repository.dump(dump.snapshot.id, dumpFileName, stream, loadSignal), consumeDump()];
     await Promise.all(steps.map((step) => step.catch((error: unknown) => failureController.abort(error))));
     failureController.signal.throwIfAborted();
-    requireMostlyRead(bytes, findings.unreadBytes ?? 0);
   };
   if (dump?.command === undefined) await loadDump(undefined);
   if (dump?.command !== undefined || checkCommand !== undefined) {
     if (scratchTask === undefined) throw new Error("there is no task in which to run the restore job's command");
-    await withScratchContainer({ runId, task: scratchTask, volumes: job.volumes }, context, async (container) => {
+    const scratch = { runId, task: scratchTask, volumes: job.volumes, ports: readPortTags(dump?.snapshot) };
+    await withScratchContainer(scratch, context, async (container) => {
       if (dump?.command !== undefined) {
         await container.run(async (containerId) => {
           await loadDump(containerId);

@@ -199,20 +199,17 @@ describe("restore", () => {
       expect(await load([])).toMatchObject({ state, ...(state === "failed" && { error }) });
     });
 
-    test("fails if the command has left most of it unread, and reports a smaller remainder", async () => {
+    test("fails if the command has left any of it unread", async () => {
       const load = await prepareLoad();
-      expect((await load(["rows"], 4)).error).toContain("left 4 of the dump's 6 bytes unread");
-      expect(await load(["rows"], 3)).toEqual({ state: "complete", bytes: 6, unreadBytes: 3 });
+      expect((await load(["rows"], 1)).error).toContain("left the last 1 bytes of the dump unread");
     });
 
-    test("is reported with the errors that a pipeline or the restore command has printed", async () => {
+    test("is reported with the errors that the dump command or the restore command has printed", async () => {
       node.engine.onExec = async ({ onOutput, input }) => {
         await (input ? text(input) : onOutput?.(Buffer.from("insert")));
         return { exitCode: 0, messages: "", errorLine: "error: a" };
       };
-      const dump = (command: string) => node.run({ kind: "dump", taskId: node.taskId, command, tags: [] });
-      expect(await dump("dump")).not.toHaveProperty("commandError");
-      const report = await dump("dump | gzip");
+      const report = await node.run({ kind: "dump", taskId: node.taskId, command: "/dump.sh", tags: [] });
       const job = {
         kind: "restore",
         volumes: [staged],

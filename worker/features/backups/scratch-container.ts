@@ -8,14 +8,18 @@ import type { Mount } from "../../../model/service/spec.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isHostPath, normalizePath } from "../../../model/volume/data-mount.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
+import { isListening } from "../../awaited-ports.ts";
 import type { ContainerStatus } from "../../container.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import type { BackupHost, JobContext } from "./context.ts";
+import { readSockets } from "./server-ports.ts";
 
 const pollMs = 100;
 /** The minimum stop grace period. A database that has just loaded a dump needs longer than usual to shut down. */
 const minStopGraceMs = 60_000;
+/** A server may need the network before it listens. The commands then start anyway, and report their own errors. */
+const maxListenWaitMs = 5 * 60_000;
 const logTimeoutMs = 5_000;
 
 /**
@@ -35,11 +39,17 @@ interface ScratchContainer {
 
 /** Creates a temporary container for the service, with the staging volumes mounted, and removes it after `work`. */
 export async function withScratchContainer(
-  scratch: { readonly runId: string; readonly task: TaskItem; readonly volumes: readonly StagedVolume[] },
+  scratch: {
+    readonly runId: string;
+    readonly task: TaskItem;
+    readonly volumes: readonly StagedVolume[];
+    /** Without a health check, the container is ready when one of these ports is open. */
+    readonly ports: readonly number[];
+  },
   context: JobContext,
   work: (container: ScratchContainer) => Promise<void>,
 ): Promise<void> {
-  const { runId, task, volumes } = scratch;
+  const { runId, task, volumes, ports } = scratch;
   const { engine, signal } = context;
   try {
     const plan = await context.prepareContainer(
@@ -52,7 +62,7 @@ export async function withScratchContainer(
     const graceMs = (task.spec.ContainerSpec.StopGracePeriod ?? 0) / nanosPerMs;
     await work({
       run: async (commands) => {
-        await start(id, context);
+        await start(id, ports, context);
         await commands(id).catch(async (error: unknown) => {
           if (!signal.aborted) await inspectRunningContainer(engine, id); // If the container has exited, report its exit instead of the original error.
           throw error;
@@ -126,11 +136,17 @@ async function inspectRunningContainer(engine: Engine, id: string): Promise<Cont
   throw new Error(`the scratch container exited with code ${status.exitCode}${await readLog(engine, id)}`);
 }
 
-async function start(id: string, { engine, signal }: JobContext): Promise<void> {
+async function start(id: string, ports: readonly number[], { engine, clock, signal }: JobContext): Promise<void> {
   await engine.start(id, signal);
   let status = await inspectRunningContainer(engine, id);
   for (; status.health === "starting"; status = await inspectRunningContainer(engine, id)) await wait(pollMs, signal);
   if (status.health === "unhealthy") throw new Error(`the scratch container is unhealthy${await readLog(engine, id)}`);
+  if (status.health !== "none" || ports.length === 0) return;
+  const deadline = clock.monotonic() + maxListenWaitMs;
+  while (clock.monotonic() < deadline && !isListening({ ports, all: false }, await readSockets(status.pid))) {
+    await wait(pollMs, signal);
+    status = await inspectRunningContainer(engine, id);
+  }
 }
 
 /** Sends the stop signal, and kills the process if it is still running after the grace period. */

@@ -233,9 +233,9 @@ describe("backups", () => {
     const credentials = { accessKeyId: "id", secretAccessKey: "hunter2" };
     expect(storage.rows.backupTarget("cloud")).toMatchObject({ key, credentials });
     await user.press("Edit", row("cloud"));
-    await field("Cluster state schedule (optional)").fill("@daily");
-    await submit("skein backup target update --cluster-schedule @daily cloud");
-    expect(storage.rows.backupTarget("cloud")).toMatchObject({ credentials, clusterState: { schedule: "@daily" } });
+    await field("Cluster state schedule (optional)").fill("@hourly");
+    await submit("skein backup target update --cluster-schedule @hourly cloud");
+    expect(storage.rows.backupTarget("cloud")).toMatchObject({ credentials, clusterState: { schedule: "@hourly" } });
     await openMenuAction("cloud", "Remove");
     await submit("skein backup target rm cloud");
     expect(storage.rows.backupTarget("cloud")).toBeUndefined();
@@ -248,6 +248,7 @@ describe("backups", () => {
     await open("/volumes/shop_data");
     await user.press("Set up backups");
     await dialog().getByText("The next deploy of the stack shop overwrites").waitFor();
+    await field("Target").selectOption("offsite");
     await field("Schedule").fill("sometimes");
     await user.press("Save");
     await dialog().getByRole("alert").getByText("skein.backup.schedule").waitFor();
@@ -260,14 +261,13 @@ describe("backups", () => {
       ...spec.Labels,
       "skein.backup.to": "offsite",
       "skein.backup.schedule": "0 3 * * *",
-      "skein.backup.keep": "7d/4w/6m",
       "skein.backup.command": "pg_dump 'my db'",
     });
     expect(storage.rows.tasksOfService(id).map((task) => [task.id, task.desiredState])).toEqual(tasks);
     await user.press("Backup settings");
-    await field("Target").selectOption("");
-    await submitLoss("--label-rm skein.backup.to");
-    expect(storage.service("shop_db").spec.Labels).toEqual(spec.Labels);
+    await field("Target").selectOption("-");
+    await submitLoss("--label-add skein.backup=off");
+    expect(storage.service("shop_db").spec.Labels).toHaveProperty(["skein.backup"], "off");
   });
 
   test("starts a backup from the volume page, and cancels it from the list of runs", async () => {

@@ -30,6 +30,7 @@ import { listExpiredSnapshots, rejectSuspendedPruning } from "../control/prune.t
 import { findScheduledTarget } from "../covered-services.ts";
 import { listKnownRepositories } from "../known-repositories.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../problems.ts";
+import { findDumpSources, listSpecVolumes } from "../restore-plan.ts";
 import {
   type BackupListing,
   describeMissingBackup,
@@ -68,7 +69,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
       Mode: policy?.mode,
       Schedule: policy?.schedule?.expression,
       Keep: policy && formatRetention(policy.keep ?? defaultRetention),
-      Volumes: policy?.sources,
+      Volumes: policy?.mode === "command" ? (findDumpSources(spec, listSpecVolumes(spec)) ?? []) : policy?.sources,
       ...describeSchedule(view, view.backupSchedule(service.id), findServiceBackupProblems(view, service, now)),
     });
   });
@@ -105,6 +106,7 @@ const conditions: readonly (readonly [string, BackupCondition])[] = [
 
 function describeSchedule(view: View, schedule: BackupSchedule | undefined, problems: readonly Problem[]) {
   return {
+    BackedUpVolumes: [...new Set(Object.values(schedule?.slots ?? {}).flatMap(({ volumes = [] }) => volumes))],
     NextRunAt: formatTime(schedule?.due.backup?.at),
     LastGoodAt: formatTime(schedule && getOldestReplicaTime(schedule, "lastGoodAt")),
     LastVerifiedAt: formatTime(schedule && getOldestReplicaTime(schedule, "lastVerifiedAt")),

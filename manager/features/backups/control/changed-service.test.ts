@@ -11,7 +11,11 @@ import { dayMs, Simulation } from "./test/simulation.ts";
 
 /* Tests backup runs of a service whose spec or replicas change around them. */
 
-const dump = (author: string) => [`skein.backup.command=dump ${author}`, "skein.backup.restore-command=load"];
+const dump = (author: string) => [
+  `skein.backup.command=dump ${author}`,
+  "skein.backup.restore-command=load",
+  "skein.backup.volumes=data",
+];
 const listJobs = (simulation: Simulation) => simulation.runs.flatMap(({ job }) => job?.spec ?? []);
 
 test("runs the dump command of the version that an outdated task has", () => {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { asId } from "../../../../base/id.ts";
 import { findBackups } from "../../../../model/backup/stored-backup.ts";
 import { findProblems } from "../../../api/overview/problem.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
@@ -46,7 +47,7 @@ test.each([
   ["skein.volume-affinity=off"],
   ["volume=data:/run/app"],
   ["volume=data:/data:ro"],
-])("neither backs up nor reports a service with %s %s", (...options) => {
+])("neither backs up nor reports a service with %j", (...options) => {
   const simulation = deploy(...options);
   expect(listProblems(simulation)).toEqual([]);
   expect(setDefault(simulation).wait(2 * dayMs).runs).toEqual([]);
@@ -113,6 +114,38 @@ test("keeps one default target, and rejects its removal while it has default bac
 
 test("counts backup: off as a loss, but not the removal of a label that names the default target", () => {
   const simulation = setDefault(deploy("skein.backup.to=offsite"));
-  simulation.update("label=skein.backup.to");
-  expect(() => simulation.update("skein.backup=off")).toThrow("loses the backups of data");
+  const update = (option: string): void => {
+    const { id, meta, spec } = simulation.service;
+    const change = { id, version: meta.version, spec: serviceSpec("db", [option], spec), by: "root" };
+    simulation.run({ kind: "updateService", ...change, registryAuthFrom: "spec", rollback: false });
+  };
+  update("label=skein.backup.to");
+  expect(() => update("skein.backup=off")).toThrow("loses the backups of data");
+});
+
+test.each([
+  [[], ["data"], ["data", "uploads"]],
+  [["skein.backup.dump=postgres", "skein.backup.volumes=data"], ["data"], ["data"]],
+])("with %j, counts a new volume as backed up only once a backup contains it", (options, before, after) => {
+  const simulation = setDefault(deploy(...options)).wait(dayMs);
+  const listVolumes = (): unknown => simulation.state.backupSchedule(simulation.service.id)?.slots[1]?.volumes;
+  simulation.node("w1").volumes.set("uploads", 1);
+  simulation.settle().update("volume+=uploads:/uploads");
+  simulation.settle();
+  expect(listVolumes()).toEqual(before);
+  simulation.wait(dayMs);
+  expect(listVolumes()).toEqual(after);
+});
+
+test("restores the dump of a preset in a scratch container without a trial, and verifies it with a check", () => {
+  const simulation = setDefault(deploy("skein.backup.dump=mariadb"));
+  const jobs = new Map<string, unknown>();
+  simulation.onStep = () => {
+    for (const { job, scratchTask } of simulation.listJobs(asId("w1")))
+      if (job.kind === "restore" && scratchTask)
+        jobs.set(`${job.precedesInstall}`, job.checkCommand ?? job.trialCommand);
+  };
+  simulation.wait(7 * dayMs).restore("restoreService", "w1");
+  simulation.settle();
+  expect([...jobs.values()]).toEqual([expect.stringContaining("mariadb-dump"), undefined]);
 });

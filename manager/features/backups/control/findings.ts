@@ -1,5 +1,5 @@
-import { SkeinError } from "../../../../base/error.ts";
-import type { JobReport } from "../../../../model/backup/job.ts";
+import { precondition, SkeinError } from "../../../../base/error.ts";
+import { describeUnreadDump, type JobReport } from "../../../../model/backup/job.ts";
 import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
 import { hasBackupSettings } from "../../../../model/labels/features/backups.ts";
 import {
@@ -11,9 +11,11 @@ import {
   omitIgnoredData,
 } from "../../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { listVolumes, type Replica } from "../../../operations/replica.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { listCopiedMounts, omitCopiedData } from "../../../volume/copied-mounts.ts";
 import { getStorageByNode, isLocalDirectory } from "../known-repositories.ts";
+import { findDumpSources } from "../restore-plan.ts";
 import { describeUnverifiedBackup } from "../verification.ts";
 import { findReplica, type StartedRun } from "./start-run.ts";
 
@@ -24,7 +26,11 @@ import { findReplica, type StartedRun } from "./start-run.ts";
  */
 export function applyFindings(draft: Draft, run: StartedRun, report: JobReport): StartedRun {
   const { repositoryWarning, directory, commandError } = report;
-  const hasDumpError = run.kind === "backup" && commandError !== undefined;
+  if (run.kind === "backup" && commandError !== undefined)
+    throw precondition(
+      `the dump command printed an error: ${commandError}; if that is harmless, redirect it with 2>/dev/null`,
+    );
+  if (report.unreadBytes !== undefined) throw precondition(describeUnreadDump(report.unreadBytes));
   const replica = findReplica(draft, run);
   const service = replica?.service;
   const mounts = replica === undefined ? [] : listCopiedMounts(draft, replica.service, replica.slot, run.nodeId);
@@ -53,10 +59,8 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
     dataWarning,
     describeUnverifiedBackup(draft, run),
     checkOtherFiles(run, otherFiles, spec),
-    report.unreadBytes !== undefined &&
-      `the restore command did not read the last ${report.unreadBytes} bytes of the dump: check that the data is complete`,
     commandError !== undefined &&
-      `the ${hasDumpError ? "dump" : "restore"} command exited with code 0, but the data may be incomplete, because the command printed: ${commandError}`,
+      `the restore command exited with code 0, but the data may be incomplete, because the command printed: ${commandError}`,
     repositoryWarning ?? false,
   ].filter((warning) => typeof warning === "string");
   return {
@@ -65,9 +69,18 @@ export function applyFindings(draft: Draft, run: StartedRun, report: JobReport):
     ...(repositoryWarning !== undefined && { repositoryWarning }),
     ...(directory !== undefined && { directory }),
     ...(isLocal && { localWarning }),
-    ...(hasDumpError && { hasDumpError }),
+    ...(run.step === "store" && replica !== undefined && { volumes: listStoredVolumes(draft, run, replica) }),
     ...(warnings.length > 0 && { warnings: [...new Set([...(run.warnings ?? []), ...warnings])] }),
   };
+}
+
+/** Returns the volumes whose data the backup contains. A dump covers only the volumes that its restore replaces. */
+function listStoredVolumes(draft: Draft, { job, nodeId }: StartedRun, replica: Replica): readonly string[] {
+  if (job?.spec.kind === "volumes") return job.spec.volumes.map(({ name }) => name);
+  const slot = job?.spec.kind === "dump" ? draft.task(job.spec.taskId)?.slot : undefined;
+  const volumes = listVolumes(draft, { ...replica, slot: slot ?? replica.slot }, nodeId);
+  const sources = findDumpSources(replica.service.spec, volumes) ?? [];
+  return volumes.filter(({ source }) => sources.includes(source)).map(({ name }) => name);
 }
 
 /**

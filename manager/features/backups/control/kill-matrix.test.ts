@@ -17,7 +17,7 @@ interface Operation {
 }
 
 const backUp = (...options: readonly string[]): Operation => ({ options, node: "w1", start: (each) => each.backUp() });
-const dump = ["skein.backup.command=dump", "skein.backup.restore-command=load"];
+const dump = ["skein.backup.command=dump", "skein.backup.restore-command=load", "skein.backup.volumes=data"];
 
 function restore(kind: "restoreService" | "recoverService", ...options: readonly string[]): Operation {
   const node = kind === "restoreService" ? "w1" : "w2";

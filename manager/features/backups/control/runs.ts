@@ -91,7 +91,6 @@ export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: I
       "repositoryWarning",
       "directory",
       "localWarning",
-      "hasDumpError",
     ]),
     state: error === undefined ? "complete" : "failed",
     endedAt: now,
@@ -132,25 +131,17 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
     ...omit(before.failures ?? {}, kind === "verify" && isOtherBackup ? [] : [kind]),
     ...(error !== undefined && { [kind]: { at: now, error } }),
   };
-  const { outsideData, repositoryWarning, localWarning, hasDumpError } = run;
+  const { outsideData, repositoryWarning, localWarning, volumes } = run;
   const isGoodBackup = error === undefined && kind === "backup";
   const status: SlotStatus = {
     ...(isGoodBackup
-      ? omit(before, [
-          "outsideData",
-          "repositoryWarning",
-          "localWarning",
-          "hasDumpError",
-          "mayCreateRepository",
-          "needsReadBack",
-        ])
+      ? omit(before, ["outsideData", "repositoryWarning", "localWarning", "mayCreateRepository", "needsReadBack"])
       : before),
     failures,
-    ...(isGoodBackup && { lastGoodAt: startedAt }),
+    ...(isGoodBackup && { lastGoodAt: startedAt, volumes }),
     ...(isGoodBackup && outsideData !== undefined && { outsideData }),
     ...(isGoodBackup && repositoryWarning !== undefined && { repositoryWarning }),
     ...(isGoodBackup && localWarning !== undefined && { localWarning }),
-    ...(isGoodBackup && hasDumpError && { hasDumpError }),
     ...(error === undefined && kind === "verify" && { lastVerifiedAt: now }),
     ...(error === undefined && kind === "verify" && getVerifiedBackup(run, before)),
   };

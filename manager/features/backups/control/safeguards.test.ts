@@ -14,6 +14,7 @@ import { createDraft } from "../../../store/draft.ts";
 import { recordRepositories } from "../../../store/migration/backup-target.ts";
 import { getRepositoryExpectation } from "../known-repositories.ts";
 import { managerFeature } from "../manager.ts";
+import { findServiceBackupProblems } from "../problems.ts";
 import { planCommitChecks } from "../verification.ts";
 import { advanceBackups } from "./advance.ts";
 import { applyFindings } from "./findings.ts";
@@ -272,11 +273,13 @@ test("keeps the output of a failed command out of alerts", () => {
   expect([problems.includes("exited with code 1"), problems.includes("s3cr3t")]).toEqual([true, false]);
 });
 
-test("raises an alert until a dump command no longer prints an error", () => {
+test("fails a backup whose dump command has printed an error, and keeps that error out of the alert", () => {
   const simulation = withBackup("skein.backup.command=dump|gzip", "skein.backup.volumes=data");
   const { commandError } = parseJobReport({ commandError: "pg_dump: error: connection lost" });
-  expect(backUpWithReport(simulation, { commandError }).warnings).toEqual([expect.stringContaining("connection lost")]);
-  expect(listProblems(simulation)).toEqual(["The last backup of db may be incomplete"]);
+  expect(backUpWithReport(simulation, { commandError }).error).toContain("connection lost");
+  expect([simulation.backups.length, listProblems(simulation)]).toEqual([1, ["The last backup of db failed"]]);
+  const problems = findServiceBackupProblems(simulation.state, simulation.service, simulation.leader.now);
+  expect(JSON.stringify(problems)).not.toContain("connection lost");
   backUpWithReport(simulation, {});
   expect(listProblems(simulation)).toEqual([]);
 });
@@ -417,21 +420,22 @@ describe("data outside the volumes", () => {
       "skein.backup.restore-command=b",
       "skein.backup.volumes=data",
     );
-    const restore = (): BackupRun => {
+    const restore = (unreadBytes = 0): BackupRun => {
       const id = simulation.restore("restoreService", "w1");
       simulation.stepUntil(id, "restore");
       const { id: jobId = "", spec } = simulation.getRun(id).job ?? {};
       expect(spec).toHaveProperty("dump.paths", ["/data"]);
       while (simulation.node("w1").getReport(jobId) === undefined) simulation.step();
-      const found = parseJobReport({ state: "complete", otherFiles: ["/data/uploads"], unreadBytes: 7 });
+      const found = parseJobReport({ state: "complete", otherFiles: ["/data/uploads"], unreadBytes });
       simulation.run({ kind: "reportBackupJob", id, jobId, report: found });
       return simulation.settle().getRun(id);
     };
     expect(restore().error).toMatch(/^nothing was changed.*skein.volume-ignore=\/data\/uploads/);
     simulation.update("skein.volume-ignore=/data/uploads");
+    expect(restore(7).error).toContain("left the last 7 bytes of the dump unread");
     expect(restore()).toMatchObject({
       state: "complete",
-      warnings: [expect.stringMatching(/uploads.*only in the previous volume/), expect.stringContaining("7 bytes")],
+      warnings: [expect.stringMatching(/uploads.*only in the previous volume/)],
     });
   });
 
@@ -443,7 +447,11 @@ describe("data outside the volumes", () => {
   });
 
   test("fails a recovery that has loaded a dump while an anonymous volume received files", () => {
-    const simulation = withBackup("skein.backup.command=dump", "skein.backup.restore-command=load");
+    const simulation = withBackup(
+      "skein.backup.command=dump",
+      "skein.backup.restore-command=load",
+      "skein.backup.volumes=data",
+    );
     simulation.setStatus("w1", "down");
     const id = simulation.restore("recoverService", "w2");
     simulation.stepUntil(id, "restore");

@@ -101,7 +101,7 @@ function forgetRepository(draft: Draft, id: string, path: string, now: Instant):
     const slots = Object.entries(schedule.slots).map(([slot, status]): readonly [string, SlotStatus] => [
       slot,
       {
-        ...omit(status, ["lastGoodAt", "lastVerifiedAt", "verifiedBackup"]),
+        ...omit(status, ["lastGoodAt", "volumes", "lastVerifiedAt", "verifiedBackup"]),
         since: now,
         ...(status.failures?.backup && { mayCreateRepository: true }),
       },

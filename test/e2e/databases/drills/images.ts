@@ -31,7 +31,7 @@ const packages = [
   ...["psycopg2", "pymysql", "pymongo", "redis", "sqlalchemy", "urllib3"].map((name) => `python3-${name}`),
 ];
 const directory = `${cacheDirectory}/drills`;
-const unpacked = `${directory}/packages`;
+export const unpacked = `${directory}/packages`;
 
 export async function buildDrillImage(image: DrillImage): Promise<ImageFile> {
   const { user, entrypoint, volumes, environment = [], stopSignal = "SIGTERM" } = image;
@@ -93,7 +93,7 @@ async function findFiles({ files, hasMongodb }: DrillImage): Promise<ReadonlyMap
   return sources;
 }
 
-async function downloadPackages(): Promise<void> {
+export async function downloadPackages(): Promise<void> {
   if (existsSync(unpacked)) return;
   rmSync(`${unpacked}.part`, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });

@@ -106,7 +106,7 @@ export async function backUpAndRestore(user: Session, { name }: Stack): Promise<
   expect(original).toEqual([expect.stringContaining("order-1")]);
   const snapshotCount = countSnapshots();
   await user.open("Volumes", `${name}_data`);
-  await user.press("Set up backups");
+  await user.press("Backup settings");
   // Schedule the backup for February 29. A daily backup would add a row to the page if the test ran at midnight.
   await user.field("Schedule").fill("0 0 29 2 *");
   await user.submit();

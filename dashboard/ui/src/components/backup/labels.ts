@@ -15,7 +15,7 @@ type LabelChanges = readonly (readonly [label: string, value: string | undefined
 export function readSettings(labels: Labels): BackupSettings {
   const values = Object.fromEntries(keys.map((key) => [key, labels[backupLabel[key]] ?? ""]));
   // The cast is safe, because every key has a value, and the managers have validated the mode.
-  return { ...values, mode: values["mode"] || getDefaultMode(values["command"]) } as BackupSettings;
+  return { ...values, mode: values["mode"] || getDefaultMode(values["command"] || values["dump"]) } as BackupSettings;
 }
 
 function getDefaultMode(command = ""): BackupMode {
@@ -29,11 +29,13 @@ function getDefaultMode(command = ""): BackupMode {
 export function getLabelChanges(labels: Labels, settings: BackupSettings): LabelChanges {
   const { mode } = settings;
   const isDump = mode === "command";
-  const command = isDump ? settings.command : "";
+  const dump = isDump ? settings.dump : "";
+  const command = isDump && dump === "" ? settings.command : "";
   const desiredValues: Readonly<Record<Key, string>> = {
     ...settings,
+    dump,
     command,
-    mode: mode === getDefaultMode(command) && !(backupLabel.mode in labels) ? "" : mode,
+    mode: mode === getDefaultMode(command || dump) && !(backupLabel.mode in labels) ? "" : mode,
     maxDowntime: isDump || mode === "live" ? "" : settings.maxDowntime,
   };
   return keys.flatMap((key) => {

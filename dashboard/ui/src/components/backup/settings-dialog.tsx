@@ -3,6 +3,7 @@ import { Link } from "wouter";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { Service } from "../../../../../model/api/responses.ts";
 import type { BackupMode, TargetSummary } from "../../../../../model/backup/api.ts";
+import { dumpPresets } from "../../../../../model/backup/dump-presets.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { ActionDialog } from "../action.tsx";
 import { LoadingOrError } from "../common.tsx";
@@ -141,6 +142,14 @@ function SettingFields({ settings, targets, defaultTarget, update }: SettingFiel
         hint={backupModeDescriptions[mode]}
       />
       {mode === "command" && (
+        <SelectField
+          label="Database"
+          value={settings.dump}
+          set={(dump) => update({ dump, restoreCommand: "" })}
+          options={[...dumpPresets.keys(), { value: "", label: "Other (enter the commands)" }]}
+        />
+      )}
+      {mode === "command" && settings.dump === "" && (
         <>
           <TextAreaField
             rows={2}

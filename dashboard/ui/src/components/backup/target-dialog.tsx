@@ -180,14 +180,14 @@ export function TargetDialog({
       <div className="columns">
         <TextField
           label="Cluster state schedule (optional)"
-          hint="Enter a schedule such as @daily to also back up services, secrets and configs."
+          hint="Backs up services, secrets and configs. The first target starts with @daily."
           value={schedule}
           set={setSchedule}
         />
         <TextField
           label="Cluster state retention"
           disabled={schedule === ""}
-          hint="For example, 7d/4w. The default keeps all backups."
+          hint="The default is 7d/4w/6m. Enter all to keep all backups."
           value={keep}
           set={setKeep}
         />

@@ -1,3 +1,4 @@
+import { omit } from "../../../../../base/collections.ts";
 import { formatCopyStatus, isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import type { BackupStatus } from "../../../../../model/backup/api.ts";
@@ -27,16 +28,22 @@ export function getCopyState(copy: VolumeCopy): readonly ["good" | "busy" | "bad
   return [label === "in use" ? "good" : "off", label];
 }
 
-/** Returns the backup status of the service that backs up this volume. A status with problems takes precedence. */
+/**
+ * Returns the backup status of the service that backs up this volume. A status with problems takes precedence. The
+ * status has no time if the last backup lacks the volume.
+ */
 export function findBackupStatus(
   { Name, Services }: Pick<VolumeCopy, "Name" | "Services">,
   statuses: readonly BackupStatus[],
 ): BackupStatus | undefined {
   const matches = statuses.filter(
-    ({ Service = "", Volumes }) =>
-      Services.includes(Service) && (Volumes?.some((source) => matchesSource(source, Name)) ?? true),
+    ({ Service = "", Volumes, BackedUpVolumes }) =>
+      Services.includes(Service) &&
+      (Volumes?.some((source) => matchesSource(source, Name)) !== false || BackedUpVolumes.includes(Name)),
   );
-  return matches.find(({ Problems }) => Problems.length > 0) ?? matches[0];
+  const complete = matches.filter(({ BackedUpVolumes }) => BackedUpVolumes.includes(Name));
+  const status = matches.find(({ Problems }) => Problems.length > 0) ?? complete[0] ?? matches[0];
+  return status === undefined || complete.includes(status) ? status : omit(status, ["LastGoodAt"]);
 }
 
 /** Whether a templated mount source can expand to this volume name. Each `{{...}}` placeholder matches any text. */

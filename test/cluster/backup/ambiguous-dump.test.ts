@@ -8,7 +8,7 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-test("warns in the response if a dump could be restored into two volumes", async () => {
+test("rejects a service whose dump could be restored into two volumes", async () => {
   const { request } = await cluster.start("m1");
   await request("POST", "/swarm/init", {});
   const target = { Name: "nas", URL: "/nas", Key: await generateX25519Identity(), SkipCheck: true };
@@ -22,5 +22,5 @@ test("warns in the response if a dump could be restored into two volumes", async
     Labels: { "skein.backup.to": "nas", "skein.backup.command": "dump", "skein.backup.restore-command": "load" },
     TaskTemplate: { ContainerSpec: { Image: "busybox", Mounts } },
   });
-  expect(created.body.Warnings).toContainEqual(expect.stringContaining("(data or uploads)"));
+  expect([created.status, created.body.message]).toEqual([400, expect.stringContaining("(data or uploads)")]);
 });
