@@ -191,6 +191,19 @@ secrets: { key: { name: !reset null } }`,
     expect(exitCode, stderr).toBe(0);
   });
 
+  test.each([
+    ["5432:5432", '"ports: !reset []"\n', "!reset []"],
+    ["127.0.0.1:8080:80", '"ports: !reset []"\n', "!reset []"],
+    ["5432", '"127.0.0.1::5432"', '!override ["127.0.0.1::5432"]'],
+  ])("accepts the edit that the error for the port %s names", async (port, advice, edit) => {
+    write("compose.yml", `services: { web: { image: web, ports: ["${port}"] } }`);
+    write("compose.preview.yml", "services: {}");
+    expect((await deploy("--preview pr42 shop")).stderr).toContain(advice);
+    write("compose.preview.yml", `services: { web: { ports: ${edit} } }`);
+    const { exitCode, stderr } = await deploy("--preview pr42 shop");
+    expect(exitCode, stderr).toBe(0);
+  });
+
   test("rejects a preview whose name is part of a production host", async () => {
     const route = 'x-skein: { http: { host: docs.preview.example.com, port: 80, tls: "off" } }';
     write("docs.yml", `services: { web: { image: web, ${route} } }`);

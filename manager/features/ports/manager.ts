@@ -21,7 +21,7 @@ function rejectNewDatabasePort(spec: ServiceSpec, { service, isRollback }: Servi
   if (isRollback === true || [spec, service?.spec].some((each) => each?.Labels[switchLabel] !== undefined)) return;
   const added = listOpenDatabasePorts(spec).find((port) => !isAlreadyOpen(service, port));
   if (added === undefined) return;
-  const mapping = `${added.PublishedPort || added.TargetPort}:${added.TargetPort}`;
+  const mapping = `${added.PublishedPort || ""}:${added.TargetPort}`;
   throw invalid(
     `service ${spec.Name}: ${describeDatabasePort(added, spec)} needs an explicit address, because a published port is reachable from the internet, even through a host firewall. ` +
       `Other services reach it without a published port, and so does skein port-forward. To publish it, set the service label ${publishOnLabel} to 127.0.0.1, a subnet or "all". ` +

@@ -7,6 +7,7 @@ import { listHostClaims, listRouteReferences } from "../../../model/http/claims.
 import { getRouteLabel } from "../../../model/http/route.ts";
 import { isProtected, listLabeledRoutes } from "../../../model/http/serving-route.ts";
 import { getStackName } from "../../../model/image/lookup.ts";
+import { parsePublishOn } from "../../../model/labels/load-balancing.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isDatabasePort } from "../../../model/network/database-ports.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
@@ -82,12 +83,7 @@ export function listServiceProblems(subject: Subject, spec: ServiceSpec): readon
   if (!spec.Name.startsWith(`${stack}_`)) return [`service ${spec.Name}: the name must begin with "${stack}_"`];
   const problems = [
     ...listHostProblems(subject, spec),
-    ...(spec.EndpointSpec?.Ports ?? []).flatMap(({ PublishedPort, TargetPort = 0 }) => {
-      const isPrivate =
-        isDatabasePort(TargetPort, spec.TaskTemplate.ContainerSpec.Image) || subject.preview.parentData !== undefined;
-      const random = isPrivate ? "" : `, or "ports: !override [${TargetPort}]" for a random port`;
-      return PublishedPort ? `port ${PublishedPort} is fixed: set "ports: !reset []"${random}` : [];
-    }),
+    ...listPortProblems(subject, spec),
     ...(spec.TaskTemplate.ContainerSpec.Mounts ?? []).flatMap(
       (mount) => findMountProblem(stack, spec.Name, mount) ?? [],
     ),
@@ -96,6 +92,19 @@ export function listServiceProblems(subject: Subject, spec: ServiceSpec): readon
     ...listPrivilegeProblems(subject, spec),
   ];
   return problems.map((problem) => `services.${spec.Name.slice(stack.length + 1)}: ${problem}`);
+}
+
+function listPortProblems(
+  { preview }: Subject,
+  { EndpointSpec, Labels, TaskTemplate }: ServiceSpec,
+): readonly string[] {
+  // The advice of a random port must neither be rejected next, nor drop the address of a private port.
+  const isPrivate = preview.parentData !== undefined || parsePublishOn(Labels) !== undefined;
+  return (EndpointSpec?.Ports ?? []).flatMap(({ PublishedPort, TargetPort = 0 }) => {
+    const mayBePublic = !isPrivate && !isDatabasePort(TargetPort, TaskTemplate.ContainerSpec.Image);
+    const random = mayBePublic ? `, or "ports: !override [${TargetPort}]" for a random port` : "";
+    return PublishedPort ? `port ${PublishedPort} is fixed: set "ports: !reset []"${random}` : [];
+  });
 }
 
 function listHostProblems({ view, stack, preview }: Subject, spec: ServiceSpec): readonly string[] {
