@@ -73,7 +73,8 @@ function withContainers(count: number): Pick<DesiredDataPlane, "networks"> {
  */
 function countEntriesAfterCalls(): number {
   const all = ["overlay", ...addresses];
-  for (const name of all) sh(name, "ip -4 neigh flush all");
+  // During the first pass, a namespace that still has entries can send an ARP probe to a namespace that has none.
+  for (const name of [...all, ...all]) sh(name, "ip -4 neigh flush all");
   const calls = `for to in ${addresses.join(" ")}; do timeout 10 bash --norc -c ": </dev/tcp/$to/9" 2>&1 | grep -q refused; done`;
   for (const address of addresses) sh(address, calls);
   return all.flatMap((name) => sh(name, "ip -4 neigh").split("\n").filter(Boolean)).length;
