@@ -244,6 +244,19 @@ secrets: { key: { name: !reset null } }`,
     expect((await run(`network create --driver overlay --subnet ${subnet} third`)).stderr).toContain("Pool overlaps");
   });
 
+  test.each(["web", "new"])("gives the host of a preview to the service %s of its parent stack", async (name) => {
+    await deploy("--preview pr42");
+    const route = 'x-skein: { http: { host: pr42.preview.example.com, port: 80, tls: "off" } }';
+    write("next.yml", `services: { ${name}: { image: web, ${route} } }`);
+    expect((await deploy("-c next.yml blog")).stderr).toContain("is in use");
+    await deploy("--dry-run -c compose.yml -c next.yml");
+    expect(getSpec("shop--pr42_web")).toBeDefined();
+    const { exitCode, stdout, stderr } = await deploy("-c compose.yml -c next.yml");
+    expect(exitCode, stderr).toBe(0);
+    expect(stdout + stderr).toContain("the preview's service shop--pr42_web is removed");
+    expect([getSpec("shop--pr42_web"), getSpec("shop--pr42_db")?.Name]).toEqual([undefined, "shop--pr42_db"]);
+  });
+
   test("rejects standby copies, schedules and backups after the deploy", async () => {
     await deploy("--preview pr42");
     for (const change of ["skein.standby=30s shop--pr42_db", "skein.schedule.suspend=false shop--pr42_invoices"])

@@ -41,6 +41,7 @@ import { isRevisionStep, type ServiceCheck } from "../../features/feature.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks, nameKey } from "../../store/index.ts";
 import { resolveSpec } from "../../store/references.ts";
+import { listPreviewHolders } from "../../store/routes.ts";
 import { getNextSpecVersion, resolveServiceRollback, type Version } from "../../store/service-rollback.ts";
 import { rejectSecondWriter } from "../../volume/single-writer.ts";
 import { rejectSecondDatabaseServer } from "../../volume/writers.ts";
@@ -71,6 +72,7 @@ export function createService(
     const { warnings } = overwriteConcurrentChange(draft, getRequestedService(existing), replacement, context);
     return { id: existing.id, warnings };
   }
+  const evictions = evictPreviewServices(draft, command.spec, context);
   const scaledSpec = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
   if (command.isStackRevision !== true) rejectSecondDatabaseServer(draft, command.spec);
   if (command.isStackRevision !== true) rejectIneffectiveSettings(draft, undefined, command.spec);
@@ -92,7 +94,16 @@ export function createService(
     ...getInitialUpdateStatus(spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth: bindAuthToRegistry(registryAuth, spec) }),
   });
-  return { id, warnings: [...warnings, ...getVolumeWarnings(draft, requireRow(draft, "service", id))] };
+  return { id, warnings: [...evictions, ...warnings, ...getVolumeWarnings(draft, requireRow(draft, "service", id))] };
+}
+
+/** Removes the services of the stack's own previews that have a host of this spec. Returns a warning for each. */
+function evictPreviewServices(draft: Draft, spec: ServiceSpec, context: Context): readonly string[] {
+  // The validation that follows reports an invalid spec.
+  return tolerateInvalidSpec(() => listPreviewHolders(draft, spec), []).map(({ id, spec: { Name } }) => {
+    removeService(draft, { kind: "removeService", id }, context);
+    return `the preview's service ${Name} is removed, because service ${spec.Name} needs its host`;
+  });
 }
 
 export function updateService(
@@ -153,6 +164,7 @@ function replaceSpec(
 ): CommandResult {
   rejectNameOrModeChange(service.spec, command.spec);
   rejectIneffectiveSettings(draft, service.spec, command.spec);
+  const evictions = evictPreviewServices(draft, command.spec, context);
   const resolved = withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service));
   const isDeploy = isFromComposeFile(draft, command.spec);
   const { spec: requested, ...scale } = applyRequestedReplicas(
@@ -160,7 +172,7 @@ function replaceSpec(
     service,
     isDeploy,
   );
-  const warnings = checkWithFeatures(draft, requested, { service, context, isDeploy });
+  const warnings = [...evictions, ...checkWithFeatures(draft, requested, { service, context, isDeploy })];
   const requestedAuth = command.registryAuth && bindAuthToRegistry(command.registryAuth, requested);
   const registryAuth = requestedAuth ?? selectRegistryAuth(service, command.registryAuthFrom);
   if (isSameSpec(service.spec, requested)) {
