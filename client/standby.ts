@@ -28,6 +28,7 @@ export function describeStandby(status: StandbyStatus): string {
     ...(PausedMs > 0 ? [`the last refresh paused the task for ${(PausedMs / 1_000).toFixed(1)}s`] : []),
     ...(Slowdown === undefined ? [] : [Slowdown.Message]),
     ...(error === undefined ? [] : [error]),
+    ...(status.RestorePointError === undefined ? [] : [status.RestorePointError]),
   ];
   return parts.join("; ");
 }
@@ -35,8 +36,8 @@ export function describeStandby(status: StandbyStatus): string {
 /** Returns a line for each copy that is kept although the replica has continued with other data. */
 export function describeKeptCopies({ ServiceName, Slot, KeptCopies = [] }: StandbyStatus): readonly string[] {
   return KeptCopies.map(
-    ({ Hostname, Volume, CapturedAt, EmptiedVolumes }) =>
-      `${Hostname} keeps a copy from ${CapturedAt}${EmptiedVolumes ? `, before volume ${EmptiedVolumes.join(", ")} lost its data` : ""}: to switch to it, run "skein service failover ${ServiceName} --slot ${Slot} --copy ${parseStorageName(Volume) ?? Volume}"`,
+    ({ Hostname, Volume, CapturedAt }) =>
+      `${Hostname} keeps a copy from ${CapturedAt}: to switch to it, run "skein service failover ${ServiceName} --slot ${Slot} --copy ${parseStorageName(Volume) ?? Volume}"`,
   );
 }
 

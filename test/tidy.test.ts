@@ -110,6 +110,8 @@ const featureExceptions = [
   "manager/operations/restored-copies.ts",
   "manager/operations/volume-switch.ts",
   // Only the migration knows old rows, whichever feature they belong to.
+  "manager/store/migration/standby.ts",
+  "manager/store/migration/rows.ts",
   "manager/store/migration/backup-target.ts",
   "manager/store/migration/backup.ts",
   "manager/store/migration/switches.ts",

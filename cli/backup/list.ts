@@ -15,6 +15,7 @@ export const list = command({
   about:
     "List the complete backups of a service or of the cluster state, newest first. The list is read from the backup target, " +
     "so you can also list the backups of a service that was removed. " +
+    "Without --target, the list includes the restore points of a service with a standby copy. " +
     "Without arguments, list each service that has backups enabled, with its last good backup and any problems.",
   examples: [
     ["skein backup ls", "Check that all backups are recent"],
@@ -34,7 +35,7 @@ export const list = command({
     if (cluster && (service !== undefined || target === undefined))
       throw createUsageError("skein: specify either a service, or both --cluster and --target", listUsage, 1);
     if (cluster || service !== undefined) {
-      const query = { service, target, cluster: cluster ? "true" : undefined, warnings: "true" };
+      const query = { service, target, cluster: cluster ? "true" : undefined, warnings: "true", points: "true" };
       const { Backups, Warnings } = await api.get<BackupList>("/skein/v1/backups/snapshots", query);
       printList(terminal, buildBackupListing(Backups, now()), values);
       printWarnings(context, Warnings);
@@ -96,7 +97,7 @@ function buildStatusListing(statuses: readonly BackupStatus[], now: number): Lis
 
 function buildBackupListing(backups: readonly BackupSummary[], now: number): Listing {
   const nodesColumn = backups.some(({ Hostnames }) => Hostnames !== undefined) ? "\t{{.Nodes}}" : "";
-  const noteColumn = backups.some(({ IsFromReplacedManager }) => IsFromReplacedManager) ? "\t{{.Note}}" : "";
+  const noteColumn = backups.some((backup) => formatNote(backup) !== "") ? "\t{{.Note}}" : "";
   return {
     titles: {
       ID: "ID",
@@ -120,12 +121,24 @@ function buildBackupListing(backups: readonly BackupSummary[], now: number): Lis
       Image: backup.Image ?? "",
       Repository: backup.Repository,
       Nodes: backup.Hostnames?.join(", ") ?? "",
-      Note: backup.IsFromReplacedManager ? "made by a replaced manager" : "",
+      Note: formatNote(backup),
       Snapshots: backup.Snapshots.map(
         ({ ID, Volume }) => `${Volume === undefined ? "" : `${Volume}=`}${ID.slice(0, 8)}`,
       ).join(", "),
     })),
   };
+}
+
+const restorePointNotes: Readonly<Record<NonNullable<BackupSummary["RestorePoint"]>, string>> = {
+  hourly: "hourly restore point",
+  restart: "restore point before a restart",
+  deletion: "restore point before a deletion",
+  replacement: "restore point of a replaced standby copy",
+};
+
+function formatNote({ RestorePoint, IsFromReplacedManager }: BackupSummary): string {
+  if (RestorePoint !== undefined) return restorePointNotes[RestorePoint];
+  return IsFromReplacedManager ? "made by a replaced manager" : "";
 }
 
 function buildRunListing(summaries: readonly RunSummary[], now: number): Listing {

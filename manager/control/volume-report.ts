@@ -23,6 +23,7 @@ import {
   servesTasks,
 } from "../../model/volume/copy-state.ts";
 import { getLastDecisionTime, type VolumeMark } from "../../model/volume/mark.ts";
+import { parseHistoryVolume } from "../../model/volume/restore-point.ts";
 import { isOtherVolume } from "../../model/volume/volume-ids.ts";
 import { hasEarlierMark, markAsBehind, stopTasksIfOutdated } from "../operations/restored-copies.ts";
 import type { Draft } from "../store/draft.ts";
@@ -47,7 +48,9 @@ export function storeInventory(draft: Draft, node: Node, inventory: VolumeInvent
   const volumes = [...named, ...leftovers];
   const previous = draft.volumeReport(node.id);
   const firstHostname = previous?.firstHostname ?? getHostname(node);
-  const report = { id: node.id, meta: previous?.meta ?? newMeta(now), firstHostname, ...summary };
+  const historyVolumes = staging.map(({ name }) => name).filter((name) => parseHistoryVolume(name) !== undefined);
+  const histories = historyVolumes.length > 0 && { historyVolumes };
+  const report = { id: node.id, meta: previous?.meta ?? newMeta(now), firstHostname, ...summary, ...histories };
   if (inventory.isOverdue === true) {
     // The known copies stay as they are. A report is partial if the node may have more volumes than it lists.
     const storeId = getVolumeStoreId(node) ?? inventory.storeId;

@@ -5,7 +5,6 @@ import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { getStandbyState, type StandbyState } from "../../model/volume/copy-state.ts";
-import type { EmptiedEvent } from "../../model/volume/emptied-volumes.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import type { PauseOverrun, Standby } from "../../model/volume/standby.ts";
 import { findSwitch } from "../../model/volume/switch.ts";
@@ -31,9 +30,9 @@ export interface RefreshResult {
   /** Set if the target now has a newer copy. An error is still possible, such as a failed image pull. */
   readonly capturedAt?: Instant;
   readonly filledVolumes?: readonly string[];
-  readonly largeEntries?: NonNullable<Standby["largeEntries"]>;
-  readonly randomIds?: readonly string[];
-  readonly directoryIds?: readonly string[];
+  readonly emptyVolume?: string;
+  /** An empty string clears the error. */
+  readonly historyError?: string;
   readonly refreshCounts?: readonly RefreshCount[];
   readonly error?: string;
   readonly taskError?: string;
@@ -43,7 +42,8 @@ export interface RefreshResult {
 export type StandbyResult =
   | ({ readonly kind: "refreshed"; readonly targetFailures: number } & RefreshResult)
   | { readonly kind: "taskChecked"; readonly taskError?: string; readonly isTargetFailure: boolean }
-  | EmptiedEvent
+  /** The next copy lacks data of this copy, and the node has failed to store a restore point. */
+  | { readonly kind: "keep-deleted" }
   | { readonly kind: "reverted"; readonly hasCopy: boolean }
   /** `capturedAt` is the standby's capture time from before the check. */
   | { readonly kind: "checked"; readonly hasCopy: boolean; readonly capturedAt: Instant }
@@ -91,9 +91,6 @@ export function outdateStandbys(draft: StandbyStore, serviceId: ServiceId, slot:
       applyStandbyEvent(draft, standby, { kind: "restore" }, now);
 }
 
-/** These fields limit the kept copies of a volume that loses its files in normal use. A restore disproves normal use. */
-const spoolFields = ["emptyAt", "shrunkAt", "wipedOnce"] as const;
-
 function getNextRow(view: View, standby: Standby, event: StandbyEvent, now: Instant): Standby | undefined {
   switch (event.kind) {
     case "record":
@@ -102,8 +99,8 @@ function getNextRow(view: View, standby: Standby, event: StandbyEvent, now: Inst
       return undefined;
     case "retire":
       return { ...standby, retiredAt: now };
-    case "emptied":
-      return { ...withEmptiedVolumes(standby, event), retiredAt: now };
+    case "keep-deleted":
+      return { ...standby, hasDeletedData: true, retiredAt: now };
     case "keep-newer":
       return { ...standby, isNewerThanSource: true, retiredAt: now };
     case "discard":
@@ -115,7 +112,7 @@ function getNextRow(view: View, standby: Standby, event: StandbyEvent, now: Inst
     case "reverted":
       return event.hasCopy ? omit(standby, ["isInstalling"]) : getNextRow(view, standby, { kind: "commit" }, now);
     case "restore":
-      return { ...omit(standby, ["attemptedAt", "pauseDebtMs", "overrun", ...spoolFields]), restoredAt: now };
+      return { ...omit(standby, ["attemptedAt", "pauseDebtMs", "overrun", "emptyVolume"]), restoredAt: now };
     case "report":
       return withReport(view, standby, event);
     case "removed":
@@ -128,18 +125,6 @@ function getNextRow(view: View, standby: Standby, event: StandbyEvent, now: Inst
     case "refreshed":
       return standby.retiredAt === undefined ? withRefresh(standby, event, now) : standby;
   }
-}
-
-function withEmptiedVolumes(standby: Standby, { names, wipedNames = [], shrunkNames = [] }: EmptiedEvent): Standby {
-  const wipedVolumes = [...(standby.wipedVolumes ?? []), ...wipedNames];
-  const emptiedVolumes = [...new Set([...(standby.emptiedVolumes ?? []), ...names])];
-  const shrunkVolumes = [...(standby.shrunkVolumes ?? []), ...shrunkNames];
-  return {
-    ...standby,
-    emptiedVolumes,
-    ...(wipedVolumes.length > 0 && { wipedVolumes }),
-    ...(shrunkVolumes.length > 0 && { shrunkVolumes }),
-  };
 }
 
 function withReport(view: View, standby: Standby, event: StandbyEvent & { kind: "report" }): Standby {
@@ -163,18 +148,10 @@ function withTaskCheck(
 
 function withRefresh(standby: Standby, event: StandbyEvent & { kind: "refreshed" }, now: Instant): Standby {
   const cleared = omit(standby, event.error === undefined ? ["error", "taskError"] : ["error"]);
-  const previous = omit(cleared, event.capturedAt === undefined ? [] : ["isMissing", "overrun"]);
-  const { restoredAt = 0, emptyAt = {} } = standby;
+  const previous = omit(cleared, event.capturedAt === undefined ? [] : ["isMissing", "overrun", "emptyVolume"]);
+  const { restoredAt = 0 } = standby;
   // A restore in the future means that the clock was set back.
   const hasRestoredData = event.capturedAt !== undefined && (event.attemptedAt >= restoredAt || restoredAt > now);
-  const emptyNames = Object.keys(emptyAt).filter((name) => event.filledVolumes?.includes(name) === false);
-  return {
-    ...omit(previous, hasRestoredData ? ["restoredAt"] : []),
-    ...omit(event, ["kind"]),
-    ...(emptyNames.length > 0 && markEmpty(standby, emptyNames, now)),
-  };
-}
-
-export function markEmpty({ emptyAt }: Standby, names: readonly string[], now: Instant): Pick<Standby, "emptyAt"> {
-  return { emptyAt: { ...emptyAt, ...Object.fromEntries(names.map((name) => [name, now])) } };
+  const next = { ...omit(previous, hasRestoredData ? ["restoredAt"] : []), ...omit(event, ["kind"]) };
+  return event.historyError === "" ? omit(next, ["historyError"]) : next;
 }

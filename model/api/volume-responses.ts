@@ -143,9 +143,9 @@ export interface StandbyStatus {
     readonly Hostname: string;
     readonly Volume: string;
     readonly CapturedAt: string;
-    /** The volumes that have files in this copy, and became empty afterwards. */
-    readonly EmptiedVolumes?: readonly string[];
   }[];
+  /** The reason why the standby's node has failed to store the last restore point. */
+  readonly RestorePointError?: string;
 }
 
 /** The response of `POST /skein/v1/services/{id}/failover`. `Kind` is the last part of the path that has the status. */

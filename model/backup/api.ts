@@ -1,3 +1,4 @@
+import type { RestorePointReason } from "../volume/restore-point.ts";
 import type { TargetCredentials, TargetKind } from "./target.ts";
 
 /* The requests and responses of the routes under /skein/v1/backups. All times are RFC 3339. */
@@ -103,6 +104,8 @@ export interface BackupSummary {
   readonly Target: string;
   /** The restic repository. */
   readonly Repository: string;
+  /** Set for a restore point, which is on the node in `Hostnames`. Only a request with `points=true` lists these. */
+  readonly RestorePoint?: RestorePointReason;
   /** Set if only some nodes have the backup in their directory. */
   readonly Hostnames?: readonly string[];
   /** Set if a replaced manager made the backup after the recovery, so that it lacks the writes of this cluster. */

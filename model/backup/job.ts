@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { TaskId } from "../../base/id.ts";
 import type { OutsideData } from "../service/outside-data.ts";
 import type { TaskItem } from "../task/assignment.ts";
+import type { HistoryLocation } from "../volume/restore-point.ts";
 import type { DirectoryInfo, RepositoryFile } from "./directory.ts";
 import type { RepositoryAccess } from "./target.ts";
 
@@ -101,6 +102,8 @@ export interface VolumesJob extends BackupChecks {
    * snapshots are never committed.
    */
   readonly isWarmUp?: true;
+  /** If set, the node reads the volumes from its copy of this standby. */
+  readonly standbyId?: string;
 }
 
 /**
@@ -146,6 +149,8 @@ interface ForgetJob {
 /** Creates the staging volumes and restores a backup into them. It does not touch the service's volumes. */
 export interface RestoreJob {
   readonly kind: "restore";
+  /** Set for a restore point. Its repository takes the place of the repository in the poll. */
+  readonly history?: HistoryLocation & { readonly isLocal?: true };
   /** A volume without a snapshot starts empty. */
   readonly volumes: readonly (StagedVolume & { readonly snapshot?: Snapshot })[];
   /**

@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { getGeneration } from "../cluster/generation.ts";
+import type { HistoryLocation, RestorePointReason } from "../volume/restore-point.ts";
 import type { BackupMode } from "./api.ts";
 import { completeTag, type LastBackup, type Snapshot } from "./job.ts";
 import {
@@ -45,6 +46,8 @@ const readVolumeKey = "read";
 /** A backup whose snapshots are all present and committed. */
 export interface StoredBackup extends BackupDescription {
   readonly parts: readonly BackupPart[];
+  /** Set if the snapshots are on the node of a standby copy, and not in a target. */
+  readonly restorePoint?: HistoryLocation & { readonly reason: RestorePointReason };
 }
 
 export interface BackupPart {

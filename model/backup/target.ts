@@ -74,6 +74,9 @@ export interface RepositoryAccess {
   readonly credentials: TargetCredentials;
 }
 
+/** The `target` of a run that restores a restore point. No backup target can have this name. */
+export const restorePointTarget = "(standby)";
+
 export const clusterRepositoryPath = "cluster";
 
 /**

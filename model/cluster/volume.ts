@@ -84,6 +84,8 @@ export interface VolumeReport extends Omit<VolumeInventory, "volumes" | "staging
   readonly isFromBackup?: boolean;
   /** The node's hostname at the time of its first report. A node can change its hostname, but not this field. */
   readonly firstHostname?: string;
+  /** The volumes that contain restore points. */
+  readonly historyVolumes?: readonly string[];
 }
 
 /** Limits the number of reported volumes so that a node's first report fits in one Raft entry. */

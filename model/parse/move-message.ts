@@ -1,5 +1,3 @@
-import type { InspectedVolume } from "../volume/emptied-volumes.ts";
-import { type LargeEntry, maxEntryPathLength, maxLargeEntries } from "../volume/large-entries.ts";
 import type { RemovalOutcome } from "../volume/move.ts";
 import {
   initialMoveProgress,
@@ -8,26 +6,16 @@ import {
   type SourceReport,
 } from "../volume/move-protocol.ts";
 import { outsideDataList } from "./outside-data.ts";
-import { boundedString, choice, count, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
+import { choice, count, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* These functions validate the responses of nodes during a move. They throw BAD_REQUEST. */
 
-const largeEntry = objectSchema<LargeEntry>(
-  { path: boundedString(maxEntryPathLength), bytes: count, createdAt: count, isFile: flag },
-  { defaults: { path: "", bytes: 0, createdAt: 0 } },
-);
-
-export const inspectedVolumeFields = {
-  labels,
-  diskBytes: count,
-  isEmpty: flag,
-  directoryId: boundedString(255),
-  randomId: boundedString(255),
-  entries: list(largeEntry, 2 * maxLargeEntries),
-} as const;
+export const inspectedVolumeFields = { labels, diskBytes: count, isEmpty: flag } as const;
 
 export function parseSourceReport(json: unknown): SourceReport {
-  const volume = objectSchema<InspectedVolume>(inspectedVolumeFields, { defaults: { labels: {}, diskBytes: 0 } });
+  const volume = objectSchema<SourceReport["volumes"][number]>(inspectedVolumeFields, {
+    defaults: { labels: {}, diskBytes: 0 },
+  });
   const defaults = { volumes: [], remappedRoot: "" };
   return readDocument(objectSchema<SourceReport>({ volumes: list(volume), remappedRoot: text }, { defaults }), json);
 }

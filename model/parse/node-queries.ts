@@ -25,6 +25,7 @@ import type { CurrentUsage, HistoricalUsage } from "../usage/usage.ts";
 import type { MarkRequest } from "../volume/mark.ts";
 import type { MoveProgress, OutsideDataReport, VolumesQuery } from "../volume/move-protocol.ts";
 import type { RefreshCount } from "../volume/refresh-count.ts";
+import type { RestorePoint } from "../volume/restore-point.ts";
 import type { StorageReport } from "../volume/standby-protocol.ts";
 import { parseDirectoryInfo, parseFilesReply } from "./backup/directory.ts";
 import { parseJobReport, parseSnapshotList } from "./backup/messages.ts";
@@ -33,7 +34,7 @@ import { parseImageStoreReport } from "./image-message.ts";
 import { parseArchivedLogs, parseDaemonLog, parseHealthOutput } from "./log-message.ts";
 import { parseFingerprints, parseMoveProgress, parseOutsideDataReport, parseStrings } from "./move-message.ts";
 import { type ParsedProxyStatus, parseAccessLog, parseProxyStatus, parseProxyUpdateStatus } from "./proxy-message.ts";
-import { parseRefreshCounts, parseStorageReport } from "./standby-message.ts";
+import { parseRefreshCounts, parseRestorePoints, parseStorageReport } from "./standby-message.ts";
 import { parseTaskTrafficReply } from "./task-traffic.ts";
 import { parseCurrentUsage, parsePastUsage } from "./usage-message.ts";
 import { type InventoryReply, parseInventoryReply, parseVolumeUsage } from "./volume-message.ts";
@@ -125,6 +126,12 @@ export const fingerprintsQuery = new NodeQuery<VolumesQuery, readonly string[]>(
 export const standbyCopyQuery = new NodeQuery<string, boolean>("standby-copy", (json) => json === true);
 /** Takes an ID from `VolumeInventory.standbyIds`. */
 export const standbyStorageQuery = new NodeQuery<string, StorageReport>("standby-storage", parseStorageReport);
+/** Takes a name from `VolumeReport.historyVolumes`. */
+export const historyListQuery = new NodeQuery<string, readonly RestorePoint[]>("restore-points", parseRestorePoints);
+export const historyExpiryQuery = new NodeQuery<{ readonly volume: string; readonly now: Instant }, void>(
+  "restore-point-expiry",
+  ignoreReply,
+);
 /** Takes the names of volumes, and leaves out the volumes that do not exist. */
 export const refreshCountsQuery = new NodeQuery<readonly string[], readonly RefreshCount[]>(
   "refresh-counts",

@@ -1,14 +1,15 @@
-import type { VolumeOrigin } from "../volume/emptied-volumes.ts";
 import { createCount, type RefreshCount } from "../volume/refresh-count.ts";
+import type { RestorePoint } from "../volume/restore-point.ts";
 import type {
   CaptureReport,
   InstallReport,
+  PublishReport,
   StageReport,
   StorageReport,
   StoredCopy,
 } from "../volume/standby-protocol.ts";
 import { inspectedVolumeFields } from "./move-message.ts";
-import { boundedString, count, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
+import { boundedString, choice, count, flag, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
 import { name as volumeName } from "./volume-message.ts";
 
 /* These functions validate the responses of nodes about standby copies. They throw BAD_REQUEST. */
@@ -47,10 +48,33 @@ export function parseStageReport(json: unknown): StageReport {
 
 export function parseCaptureReport(json: unknown): CaptureReport {
   const defaults = { pausedMs: 0, error: "" };
-  const volumes = list(
-    objectSchema<Pick<VolumeOrigin, "entries">>({ entries: inspectedVolumeFields.entries }, { defaults: {} }),
+  const fields = { pausedMs: count, error: text, writers: captureId };
+  return readDocument(objectSchema<CaptureReport>(fields, { defaults }), json);
+}
+
+/** A node of the previous version responds with null. */
+export function parsePublishReport(json: unknown): PublishReport {
+  const schema = objectSchema<PublishReport>({ historyError: text, isRefused: flag }, { defaults: {} });
+  return readDocument(schema, json ?? {});
+}
+
+export function parseRestorePoints(json: unknown): readonly RestorePoint[] {
+  const [id, long] = [boundedString(64), boundedString(4_096)];
+  const part = objectSchema<RestorePoint["parts"][number]>(
+    { name: long, path: long, snapshotId: id },
+    { defaults: { name: "", path: "", snapshotId: "" } },
   );
-  return readDocument(objectSchema<CaptureReport>({ pausedMs: count, error: text, volumes }, { defaults }), json);
+  const reason = choice("hourly", "restart", "deletion", "replacement");
+  const numbers = { capturedAt: count, storedAt: count, bytes: count };
+  const point = objectSchema<RestorePoint>(
+    { id, reason, ...numbers, stack: volumeName, image: long, isLive: flag, parts: list(part, 100) },
+    { defaults: { id: "", reason: "hourly", capturedAt: 0, storedAt: 0, bytes: 0, image: "", parts: [] } },
+  );
+  const schema = objectSchema<{ readonly all: readonly RestorePoint[] }>(
+    { all: list(point, 1_000) },
+    { defaults: { all: [] } },
+  );
+  return readDocument(schema, { all: json }).all;
 }
 
 export function parseCaptureId(json: unknown): string {

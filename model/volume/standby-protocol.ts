@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { TaskItem } from "../task/assignment.ts";
-import type { InspectedVolume, VolumeOrigin } from "./emptied-volumes.ts";
-import type { ExistingVolumes, TransferRequest } from "./move-protocol.ts";
+import type { ExistingVolumes, SourceReport, TransferRequest } from "./move-protocol.ts";
 import type { RefreshCount } from "./refresh-count.ts";
+import type { HistoryRequest } from "./restore-point.ts";
 
 /*
  * The leader refreshes a standby copy with the operations stage, open, capture, send and publish, in that order. They
@@ -47,8 +47,8 @@ export type StandbyStep =
       readonly serviceId: string;
       readonly maxPauseMs?: number;
       readonly isLive?: boolean;
-      /** For each volume, the paths that the report must include if they exist. */
-      readonly watchedPaths: readonly (readonly string[])[];
+      /** A node of the previous version requires this field, here and in `capture`. */
+      readonly watchedPaths?: readonly [];
     }
   /** Source: completes the snapshot, and pauses the task for that unless `isLive` is set. Responds with a `CaptureReport`. */
   | {
@@ -57,7 +57,7 @@ export type StandbyStep =
       readonly captureId: string;
       readonly maxPauseMs: number;
       readonly isLive?: boolean;
-      readonly watchedPaths: readonly (readonly string[])[];
+      readonly watchedPaths?: readonly [];
     }
   /** Source: stores the counts, and sends the snapshot. `baseId` is the capture in the spare generation, or empty. */
   | {
@@ -78,12 +78,16 @@ export type StandbyStep =
       /** Set if the leader accepts a copy without any files. It never replaces a generation that has files. */
       readonly mayBeEmpty?: boolean;
     }
-  /** Target: makes the received generation the current generation, unless a volume in `protectedNames` is empty. */
+  /**
+   * Target: makes the received generation the current generation, unless a volume in `protectedNames` is empty. Responds
+   * with a `PublishReport`.
+   */
   | {
       readonly kind: "publish";
       readonly captureId: string;
       readonly capturedAt: Instant;
       readonly protectedNames?: readonly string[];
+      readonly history?: PublishHistory;
       readonly refreshCounts?: readonly RefreshCount[];
     }
   | { readonly kind: "pull"; readonly task: TaskItem }
@@ -91,14 +95,30 @@ export type StandbyStep =
   | ({ readonly kind: "install"; readonly isInPlace?: boolean } & ExistingVolumes)
   /** Target: undoes `install`. Responds with whether the node has a complete copy again. */
   | { readonly kind: "revert"; readonly isInPlace?: boolean }
-  /** Deletes the snapshot on the source, or the generations on the target. */
-  | { readonly kind: "remove" };
+  /** Deletes the snapshot on the source, or the generations on the target. With `history`, these become a restore point. */
+  | { readonly kind: "remove"; readonly history?: HistoryRequest };
+
+export interface PublishHistory extends HistoryRequest {
+  /** See `CaptureReport`. */
+  readonly writers?: string;
+  /** Set if a refresh has found a volume empty since the current generation was published. */
+  readonly wasEmpty?: boolean;
+  /** If set, the node does not replace a generation with deleted data unless it has stored a restore point. */
+  readonly mayRefuse?: boolean;
+}
+
+export interface PublishReport {
+  /** The reason why the last restore point was not stored. */
+  readonly historyError?: string;
+  /** See `mayRefuse`. */
+  readonly isRefused?: boolean;
+}
 
 export type StandbyOperation = StandbyStep & { readonly id: string; readonly names: readonly string[] };
 
 export interface StageReport {
   /** One entry for each volume, in the same order as `names`. */
-  readonly volumes: readonly (InspectedVolume & { readonly isEmpty: boolean })[];
+  readonly volumes: readonly (SourceReport["volumes"][number] & { readonly isEmpty: boolean })[];
   /** See `SourceReport`. */
   readonly remappedRoot: string;
   /** The ID of the last capture if the volumes have not changed since then. Otherwise empty. */
@@ -113,8 +133,8 @@ export interface CaptureReport {
   readonly pausedMs: number;
   /** Empty on success. A failure is part of the report, because a failed capture has paused the task too. */
   readonly error: string;
-  /** For each volume, the `watchedPaths` that exist after the capture. Absent if the capture has failed. */
-  readonly volumes?: readonly Pick<VolumeOrigin, "entries">[];
+  /** Identifies the running containers that can write to the volumes, so it changes with each restart of the task. */
+  readonly writers?: string;
 }
 
 export interface InstallReport {

@@ -4,7 +4,6 @@ import type { Meta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import type { Service } from "../service/service.ts";
 import { getStandbyState } from "./copy-state.ts";
-import type { LargeEntry } from "./large-entries.ts";
 import type { RefreshCount } from "./refresh-count.ts";
 
 /**
@@ -30,28 +29,16 @@ export interface Standby {
   readonly restoredAt?: Instant;
   /** The volumes that have files in the copy. */
   readonly filledVolumes?: readonly string[];
-  /** For each volume, the largest entries of the `StageReport` that belongs to the copy. */
-  readonly largeEntries?: readonly (readonly LargeEntry[])[];
   /** The source's counts at the time of the copy, for the volumes that have lasting files in it. */
   readonly refreshCounts?: readonly RefreshCount[];
   /** Set on a retired copy that is kept, because its source has gone back in time. */
   readonly isNewerThanSource?: true;
-  /** For each volume, `directoryId` of the same report, or an empty string. */
-  readonly directoryIds?: readonly string[];
-  /** The same for `randomId`. */
-  readonly randomIds?: readonly string[];
-  /** Set on a retired copy that is kept, because these volumes have files in it and have become empty on the source. */
-  readonly emptiedVolumes?: readonly string[];
-  /** The `emptiedVolumes` that no application empties in normal use: recreated volumes, and a database's files. */
-  readonly wipedVolumes?: readonly string[];
-  /** The `emptiedVolumes` in which a large file has only become much smaller. This is too common for an alert. */
-  readonly shrunkVolumes?: readonly string[];
-  /** When a copy was last kept because of `shrunkVolumes`. Unlike `emptyAt`, this does not hide a wipe. */
-  readonly shrunkAt?: Instant;
-  /** For each volume that has lost all of its files before, the last time that a refresh found it empty. */
-  readonly emptyAt?: Readonly<Record<string, Instant>>;
-  /** The volumes in `emptyAt` that were wiped only once. A single wipe does not make a volume a spool. */
-  readonly wipedOnce?: readonly string[];
+  /** Set on a retired copy that is kept, because its source has lost data, and no restore point has that data. */
+  readonly hasDeletedData?: true;
+  /** Set while refreshes stop because this volume has become empty on the source. */
+  readonly emptyVolume?: string;
+  /** The reason why the node has failed to store the last restore point. */
+  readonly historyError?: string;
   /** The start of the last refresh, whether or not it succeeded. */
   readonly attemptedAt?: Instant;
   /** How long the last refresh paused the task. */
@@ -148,8 +135,8 @@ export function listStandbyCopies(view: View): readonly CompleteStandby[] {
 }
 
 /** Whether the copy was retired because it has data that its source has lost. */
-export function isKeptForUser({ emptiedVolumes, isNewerThanSource }: Standby): boolean {
-  return emptiedVolumes !== undefined || isNewerThanSource === true;
+export function isKeptForUser({ hasDeletedData, isNewerThanSource }: Standby): boolean {
+  return hasDeletedData === true || isNewerThanSource === true;
 }
 
 export function findService(view: View, { serviceId }: Standby): Service | undefined {

@@ -1,10 +1,11 @@
 import type * as grpc from "@grpc/grpc-js";
-import type { Clock } from "../../base/clock.ts";
+import type { Clock, Instant } from "../../base/clock.ts";
 import type { TaskId } from "../../base/id.ts";
 import type { KeyedQueue } from "../../base/io/keyed-queue.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { Topics } from "../../model/node/query.ts";
 import type { AssignmentItem, Assignments, TaskItem } from "../../model/task/assignment.ts";
+import type { CopyOwner, RestorePointReason } from "../../model/volume/restore-point.ts";
 import type { DataPlane } from "../data-plane.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
@@ -41,6 +42,10 @@ export interface WorkerFeature {
   isRestoringVolume?(volume: string): boolean;
   /** Fills an empty directory with an earlier version of a volume, if the feature has one. This shortens a transfer. */
   seedVolume?(request: SeedRequest, signal: AbortSignal): Promise<void>;
+  /** Set by the feature that stores standby copies. */
+  readonly readStandbyCopy?: StandbyCopyReader;
+  /** Stores the files of a standby copy as a restore point. */
+  keepRestorePoint?(request: RestorePointRequest, signal: AbortSignal): Promise<void>;
   /** Returns the task IDs of the feature's temporary containers. The worker keeps their secrets and configs. */
   listTemporaryTasks?(): readonly string[];
   /** Called before a task's container is removed. The removal waits for this hook, which must not reject. */
@@ -59,6 +64,23 @@ export interface SeedRequest {
   readonly standbyId: string;
   readonly name: string;
   readonly directory: VolumeDirectory;
+}
+
+/** Calls `work` with the directories of these volumes in the copy. Refreshes wait for `work`, and a failover aborts it. */
+export type StandbyCopyReader = <Result>(
+  copy: { readonly id: string; readonly names: readonly string[] },
+  signal: AbortSignal,
+  work: (directories: readonly VolumeDirectory[], signal: AbortSignal) => Promise<Result>,
+) => Promise<Result>;
+
+export interface RestorePointRequest {
+  readonly owner: CopyOwner;
+  readonly reason: RestorePointReason;
+  readonly captureId: string;
+  readonly capturedAt: Instant;
+  /** On the leader's clock, like `capturedAt`. */
+  readonly now: Instant;
+  readonly volumes: readonly { readonly name: string; readonly directory: VolumeDirectory; readonly bytes: number }[];
 }
 
 interface AssignmentUpdate {
@@ -114,6 +136,8 @@ export interface FeatureHost {
   /** Returns whether the installer or a feature is replacing the volume's data. */
   isRestoringVolume(volume: string): boolean;
   seedVolume(request: SeedRequest, signal: AbortSignal): Promise<void>;
+  keepRestorePoint(request: RestorePointRequest, signal: AbortSignal): Promise<void>;
+  readonly readStandbyCopy: StandbyCopyReader;
   imageStore(): ImageStore | undefined;
   /** Returns the connection of the current session, if there is a session. */
   leaderClient(): grpc.Client | undefined;

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type * as grpc from "@grpc/grpc-js";
+import { assertPresent } from "../../base/assert.ts";
 import type { Clock, Random } from "../../base/clock.ts";
 import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
@@ -650,6 +651,13 @@ class WorkerImpl implements Worker {
       isRestoringVolume: (volume) => this.#isRestoringVolume(volume),
       seedVolume: async (request, signal) => {
         for (const feature of this.#features) await feature.seedVolume?.(request, signal);
+      },
+      keepRestorePoint: async (request, signal) => {
+        for (const feature of this.#features) await feature.keepRestorePoint?.(request, signal);
+      },
+      readStandbyCopy: (...request) => {
+        const [read] = this.#features.flatMap(({ readStandbyCopy }) => readStandbyCopy ?? []);
+        return assertPresent(read, "the reader of standby copies")(...request);
       },
       imageStore: () => this.#imageStore,
       leaderClient: () => this.#session.client,

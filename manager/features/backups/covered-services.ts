@@ -8,7 +8,7 @@ import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { findPreview } from "../../../model/stack/preview.ts";
 import { normalizePath } from "../../../model/volume/data-mount.ts";
-import { isRuntimeDirectory } from "../../../model/volume/emptied-volumes.ts";
+import { isRuntimeDirectory } from "../../../model/volume/transient-path.ts";
 import { listCopiedMounts } from "../../volume/copied-mounts.ts";
 
 /* Finds the services that have scheduled backups, and those that need backups but have no target. */

@@ -1,3 +1,5 @@
+import type { ChannelAuthorizer } from "../../../model/node/channel.ts";
+import { type HistoryChannelRequest, historyChannel } from "../../../model/volume/restore-point.ts";
 import { type ManagerFeature, rejectNewRisk } from "../feature.ts";
 import { describeUnrestorableDump } from "./ambiguous-dump.ts";
 import { checkRestic } from "./api/doctor.ts";
@@ -9,7 +11,17 @@ import { rejectUnknownTarget } from "./control/targets.ts";
 import { createBackupController } from "./io/backup-controller.ts";
 import { describeMissingPause, listPauseWarnings } from "./pause-warning.ts";
 
+/** A node may read restore points only while it runs a job that restores one of them. */
+const authorizeHistory: ChannelAuthorizer = (view, { from, to, body }) => {
+  const request: Partial<Record<keyof HistoryChannelRequest, unknown>> = typeof body === "object" && body ? body : {};
+  return [...view.unfinishedBackupRuns()].some(({ nodeId, job }) => {
+    const history = job?.spec.kind === "restore" ? job.spec.history : undefined;
+    return nodeId === from && history?.nodeId === to && history.volume === request.volume;
+  });
+};
+
 export const managerFeature: ManagerFeature = {
+  channels: { [historyChannel]: authorizeHistory },
   commands,
   createControllers: (port) => [createBackupController(port)],
   checkService: (draft, spec, check) => {

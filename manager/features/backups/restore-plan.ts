@@ -16,9 +16,9 @@ import { isLive } from "../../../model/task/task.ts";
 import { getOldCopy, getReservation, isOutdatedCopy, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
 import { listSpecMounts } from "../../../model/volume/data-mount.ts";
 import { isDatabaseDirectory } from "../../../model/volume/database.ts";
-import { isRuntimeDirectory } from "../../../model/volume/emptied-volumes.ts";
 import { toVolumeName } from "../../../model/volume/path-name.ts";
 import { listCompleteStandbys } from "../../../model/volume/standby.ts";
+import { isRuntimeDirectory } from "../../../model/volume/transient-path.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import {
   findTasksUsingVolumes,
@@ -92,6 +92,7 @@ export function planRestoreJob(
   });
   // Only the user's check can show that the application has accepted a dump.
   const checkCommand = kind === "verify" ? policy?.verifyCommand : dump && policy?.trialCommand;
+  const point = backup.restorePoint;
   const effect = kind === "restore" ? "keeps its current data" : "starts empty";
   const unusedParts = backup.parts.filter((part) => part.volume !== undefined && ![...parts.values()].includes(part));
   const lastFindings = view.backupSchedule(service.id)?.slots[input.slot]?.outsideData ?? [];
@@ -100,6 +101,9 @@ export function planRestoreJob(
     job: {
       kind: "restore",
       volumes,
+      ...(point && {
+        history: { nodeId: point.nodeId, volume: point.volume, ...(point.nodeId === nodeId && { isLocal: true }) },
+      }),
       ...(dump && { dump: { snapshot: dump, ...(command !== undefined && { command, ...destinations }) } }),
       ...(kind !== "verify" && { precedesInstall: true }),
       ...(checkCommand !== undefined && (kind === "verify" ? { checkCommand } : { trialCommand: checkCommand })),

@@ -4,7 +4,6 @@ import { getStorageName } from "../../../base/standby-storage.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
-import { listWipedOnce } from "../../../model/volume/emptied-volumes.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import type { Standby } from "../../../model/volume/standby.ts";
 import { getIdParameter, respondNoContent } from "../../api/command-route.ts";
@@ -15,7 +14,7 @@ import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
 import { canFallBehind, markAsBehind } from "../../operations/restored-copies.ts";
 import type { Draft } from "../../store/draft.ts";
-import { applyStandbyEvent, markEmpty, type StandbyResult } from "../../volume/standby-transitions.ts";
+import { applyStandbyEvent, type StandbyResult } from "../../volume/standby-transitions.ts";
 import { handleFailover, respondToFailover } from "./api/routes.ts";
 import {
   type EndFailover,
@@ -148,25 +147,11 @@ function noteStandby(
     return done;
   }
   applyStandbyEvent(draft, standby, event, context.now);
-  if (event.kind === "emptied" && standby.retiredAt === undefined) {
+  if (event.kind === "keep-deleted" && standby.retiredAt === undefined) {
     // The successor stays on the same node, where it can start from the kept copy's spare generation.
     const { serviceId, stack, slot, volumes, from, to } = standby;
     const replica = { serviceId, ...(stack !== undefined && { stack }), slot, volumes, from, ...(to && { to }) };
-    const { names, shrunkNames = [] } = event;
-    const emptyNames = names.filter((name) => !shrunkNames.includes(name));
-    const shrunkAt = shrunkNames.length > 0 ? context.now : standby.shrunkAt;
-    const wipedOnce = listWipedOnce(standby, event, context.now);
-    createStandby(
-      draft,
-      {
-        ...replica,
-        ...markEmpty(standby, emptyNames, context.now),
-        ...(shrunkAt !== undefined && { shrunkAt }),
-        ...(wipedOnce.length > 0 && { wipedOnce }),
-        wantedSince: context.now,
-      },
-      context,
-    );
+    createStandby(draft, { ...replica, wantedSince: context.now }, context);
   }
   return done;
 }

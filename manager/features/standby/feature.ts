@@ -3,7 +3,6 @@ import { describeStandbys } from "./api/convert.ts";
 import { standbyRoutes } from "./api/routes.ts";
 import { findLostWriteProblems } from "./lost-writes.ts";
 import { findStandbyProblems, listFailoverSlots } from "./status.ts";
-import { findWipedVolumeProblems } from "./wiped-volumes.ts";
 
 /** Keeps a recent copy of each replica's volumes on another node, and switches to that copy on request. */
 export const standby: Feature = {
@@ -15,7 +14,6 @@ export const standby: Feature = {
   },
   findServiceProblems: (view, service, now) => [
     ...findStandbyProblems(view, service, now),
-    ...findWipedVolumeProblems(view, service),
     ...findLostWriteProblems(view, service, now),
   ],
   listReportedSlots: listFailoverSlots,

@@ -23,7 +23,7 @@ import {
   listUnownedStandbys,
   type Standby,
 } from "../../../model/volume/standby.ts";
-import { isNodeLost, listTasks, listVolumes } from "../../operations/replica.ts";
+import { isNodeLost, listTasks } from "../../operations/replica.ts";
 import { selectRestoreSlot } from "../../operations/slots.ts";
 import { isCopied } from "../../volume/copied-mounts.ts";
 import { getAvailability, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
@@ -90,40 +90,12 @@ export function findActiveStandby(view: View, { id }: Service, slot: number): St
   return [...view.standbys()].find((row) => row.serviceId === id && row.slot === slot && row.retiredAt === undefined);
 }
 
-/** Volumes at these paths are expected to become empty. */
-const spoolPath = /spool|queue|cache|te?mp\b/i;
-
-/** Returns the volumes of a kept copy whose files may have been deleted by mistake, and have not been restored. */
-export function listLostVolumes(view: View, service: Service, standby: Standby): readonly string[] {
-  const { emptiedVolumes, shrunkVolumes = [], restoredAt, slot, from } = standby;
-  if (emptiedVolumes === undefined || restoredAt !== undefined) return [];
-  return listVolumes(view, { service: getServingService(service), slot }, from)
-    .filter(({ name, path }) => emptiedVolumes.includes(name) && !shrunkVolumes.includes(name) && !spoolPath.test(path))
-    .map(({ name }) => name);
-}
-
-/** Returns the copies that a failover can use, newest copy first. If possible, their nodes are ready. */
-export function listFailoverCopies(view: View, service: Service, source: Source): readonly CompleteStandby[] {
+/** Returns the copy that a failover would use: the newest copy, if possible on a node that is ready. */
+export function findFailoverCopy(view: View, service: Service, source: Source): CompleteStandby | undefined {
   const copies = listCompleteStandbys(view, service.id, source.slot).filter(
     (standby) => standby.to !== source.from && hasSameVolumes(standby, source),
   );
-  const reachable = copies.filter(({ to }) => !isNodeLost(view, to));
-  return reachable.length > 0 ? reachable : copies;
-}
-
-/**
- * Returns the copy that a failover would use: the newest copy, unless a wiped volume is still empty in it. A volume
- * that has files again may have been reset on purpose, and a volume that only became empty may be a spool. In both
- * cases, the earlier copy could lose days of writes for nothing.
- */
-export function findFailoverCopy(view: View, service: Service, source: Source): CompleteStandby | undefined {
-  const [newest, ...earlier] = listFailoverCopies(view, service, source);
-  if (newest === undefined || !isSourceLost(view, source)) return newest;
-  const hasWipedFiles = (copy: Standby): boolean =>
-    listLostVolumes(view, service, copy).some(
-      (name) => copy.wipedVolumes?.includes(name) && newest.filledVolumes?.includes(name) === false,
-    );
-  return earlier.find(hasWipedFiles) ?? newest;
+  return copies.find(({ to }) => !isNodeLost(view, to)) ?? copies[0];
 }
 
 /** Returns the reason why the copy of a lost source cannot be used, if an update has changed the service's volumes. */

@@ -1,10 +1,8 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
-import { describeFailover } from "../../../client/standby.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { isPermanentOldCopy } from "../../../model/volume/copy-state.ts";
-import { findProblems } from "../../api/overview/problem.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
 import { joinCommand } from "../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
@@ -227,37 +225,19 @@ test("leads from a forgotten copy to the standby copy, and not to the old copy n
   expect(listTasks()).toMatchObject([{ nodeId: "w1" }]);
 });
 
-test("raises an alert for a wiped volume until its kept copy is removed", () => {
+test("keeps a copy with deleted data for a week without an alert, and fails over to the newest copy", () => {
   const { cluster, id } = setUp();
-  const listAlerts = () =>
-    findProblems(cluster.state, cluster.leader.now).filter((each) => each.id.startsWith("emptied/"));
-  cluster.run({ kind: "noteStandby", standbyId: id, event: { kind: "emptied", names: ["data"] } });
-  expect(listAlerts()).toMatchObject([{ command: `skein service failover db --copy ${id}` }]);
-  cluster.run({ kind: "removeStandbyCopy", id });
-  expect(listAlerts()).toEqual([]);
+  cluster.run({ kind: "noteStandby", standbyId: id, event: { kind: "keep-deleted" } });
+  cluster.wait(minuteMs);
+  cluster.refresh();
+  expect(cluster.problems()).toEqual([]);
+  expect(describeStandbys(cluster.state, cluster.service, cluster.leader.now)).toMatchObject([
+    { Copy: { ID: cluster.active().id }, KeptCopies: [{ Volume: `skein-standby-${id}` }] },
+  ]);
+  cluster.wait(6 * dayMs);
+  cluster.plan();
+  expect(isKeptCopy(cluster.state, cluster.state.standby(id))).toBe(true);
+  cluster.wait(dayMs);
+  cluster.plan();
+  expect(cluster.state.standby(id)?.capturedAt).toBeUndefined();
 });
-
-test.each([
-  { state: "was wiped", wipedNames: ["data"], filledVolumes: ["wal"], usesKept: true },
-  { state: "was wiped and has new files", wipedNames: ["data"], filledVolumes: ["data", "wal"], usesKept: false },
-  { state: "may be a spool", wipedNames: [], filledVolumes: ["wal"], usesKept: false },
-])(
-  "selects a copy for a failover and names the other copy when a volume $state",
-  ({ wipedNames, filledVolumes, usesKept }) => {
-    const { cluster, id } = setUp();
-    cluster.run({ kind: "noteStandby", standbyId: id, event: { kind: "emptied", names: ["data"], wipedNames } });
-    cluster.wait(minuteMs);
-    cluster.refresh({ capturedAt: cluster.leader.now, filledVolumes });
-    const describe = () => describeFailover(describeStandbys(cluster.state, cluster.service, cluster.leader.now)[0]);
-    expect(describe()).toMatch(new RegExp(`to w2. Warning: volume data .* --copy ${id}"`));
-    cluster.setStatus("w1", "down");
-    const [used, other] = usesKept ? [id, cluster.active().id] : [cluster.active().id, id];
-    const alert = findProblems(cluster.state, cluster.leader.now).find((each) => each.id.startsWith("failover/"));
-    for (const text of [describe(), alert?.cause]) expect(text).toContain(`--copy ${other}"`);
-    cluster.start(used);
-    cluster.end(used);
-    cluster.plan();
-    expect(cluster.service.failover?.state).toBe("completed");
-    expect(isKeptCopy(cluster.state, cluster.state.standby(other))).toBe(true);
-  },
-);

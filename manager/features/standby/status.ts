@@ -18,6 +18,7 @@ import { formatSlotFlag } from "../../volume/hints.ts";
 import { explainRestoredReplica } from "../../volume/recovery.ts";
 import { listSlots } from "../../volume/slot-data.ts";
 import { hasReceivedFirstFiles } from "./empty-source.ts";
+import { describeOmittedData } from "./omitted-data.ts";
 import {
   describeMissingCopy,
   findActiveStandby,
@@ -32,7 +33,6 @@ import {
   type Source,
 } from "./replica.ts";
 import { describeLastError, describeOverrun, findOverrun, findSlowdown } from "./schedule.ts";
-import { describeOmittedData } from "./wiped-volumes.ts";
 
 const startGraceMs = 5_000;
 
@@ -134,7 +134,7 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
         view.node(source.from)?.status.state === "down"
           ? `; if ${getNodeName(view, source.from)} is still powered on, the task may be accepting writes that a failover would also lose, so repair the node instead`
           : "";
-      const omitted = describeOmittedData(view, service, { source, standby: copy });
+      const omitted = describeOmittedData(view, source);
       return [
         {
           id: `failover/${id}/${source.slot}`,
@@ -154,6 +154,7 @@ export function findStandbyProblems(view: View, service: Service, now: Instant):
     const isStalled =
       active.to === undefined ||
       active.overrun !== undefined ||
+      active.emptyVolume !== undefined ||
       // The replica had a usable copy until its volumes changed.
       (copy === undefined && error !== undefined && hasCopyOfOtherVolumes(view, service, source));
     const isRefreshed = now < staleAt && !isStalled && !isBlocked;

@@ -41,6 +41,14 @@ test.each([
   expect(load("task", { ...task, ...old })).toEqual({ ...task, role: { kind: "replica" }, origin: "slot", ...fields });
 });
 
+test("keeps the standby copy of a wiped volume, and drops the fields that detected the wipe", () => {
+  const standby = { id: "a", volumes: ["data"], capturedAt: 1 };
+  const old = { ...standby, largeEntries: [[]], directoryIds: [""], randomIds: [""], emptyAt: { data: 1 } };
+  expect(load("standby", { ...old, shrunkAt: 1, wipedOnce: ["data"] })).toEqual(standby);
+  const lost = { retiredAt: 2, emptiedVolumes: ["data"], wipedVolumes: ["data"], shrunkVolumes: [] };
+  expect(load("standby", { ...old, ...lost })).toEqual({ ...standby, retiredAt: 2, hasDeletedData: true });
+});
+
 test("leaves a row of format 2 unchanged", () => {
   const row = sampleTask("a", { role: { kind: "release", timeoutMs: 5 }, origin: "loss" });
   expect(decodeEntry(encodeEntry(1, [{ table: "task", id: "a", row }])).changes[0]?.row).toEqual(row);

@@ -8,6 +8,7 @@ import { nameserverMigration } from "./nameservers.ts";
 import { nodeMigration } from "./node.ts";
 import { serviceMigration } from "./service.ts";
 import { stackMigration } from "./stack.ts";
+import { standbyMigration } from "./standby.ts";
 import { taskMigration } from "./task.ts";
 import { volumeMigration } from "./volume.ts";
 
@@ -19,6 +20,7 @@ const migrations: readonly RowMigration[] = [
   serviceMigration,
   nameserverMigration,
   volumeMigration,
+  standbyMigration,
   stackMigration,
   alertMigration,
   backupMigration,

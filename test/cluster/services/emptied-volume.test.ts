@@ -1,15 +1,12 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { findProblems } from "../../../manager/api/overview/problem.ts";
-import { MoveSource } from "../../../worker/features/moves/source.ts";
 import { StandbySource } from "../../../worker/features/standby/source.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
-
-/* The tests run in order, on one service with a read-only sidecar. */
 
 describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty", () => {
   const world = new VolumeCluster();
@@ -17,7 +14,6 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
   let service = "db";
   const listRows = () =>
     [...getLeader().view().standbys()].filter(({ volumes }) => volumes.includes(`${service}_data`));
-  const listKept = () => listRows().filter(({ emptiedVolumes, capturedAt }) => emptiedVolumes && capturedAt);
   const untilAttempted = () =>
     until("a refresh", async () => listRows().find(({ attemptedAt, retiredAt }) => attemptedAt && !retiredAt));
   const refresh = async (): Promise<unknown> => {
@@ -45,31 +41,14 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     await world.createService("db", {}, { container: { Mounts } });
     for (const { Source } of Mounts) writeFileSync(file(Source), Source);
     await run("service update -d --no-resolve-image --label-add skein.standby=1h db");
-    await run("service create -d --no-resolve-image --name web --mount src=db_data,dst=/data,ro busybox");
-    await world.untilRunningOn("web", "w1");
     await untilAttempted();
   });
   afterAll(() => world.cluster.close());
 
-  test("publishes no copy when the files disappear during a refresh", async () => {
-    const { capture } = StandbySource.prototype;
-    vi.spyOn(StandbySource.prototype, "capture").mockImplementationOnce(function (this: StandbySource, ...args) {
-      rmSync(file("spool"));
-      return capture.apply(this, args);
-    });
-    rmSync(file("run"));
-    expect(await refresh()).toContain("volume spool became empty");
-  });
-
-  test("keeps refreshing, and keeps only one copy for a spool and none for sockets", async () => {
+  test("keeps refreshing when a spool or a volume of sockets becomes empty", async () => {
+    for (const name of ["run", "spool"]) rmSync(file(name));
     expect(await refresh()).toEqual(["db_data", "uploads"]);
-    writeFileSync(file("spool"), "job");
-    expect(await refresh()).toContain("spool");
-    rmSync(file("spool"));
-    expect(await refresh()).toEqual(["db_data", "uploads"]);
-    expect(listKept()).toMatchObject([{ emptiedVolumes: ["spool"] }]);
-    expect(listKept()[0].wipedVolumes).toBeUndefined();
-    await run(`volume rm skein-standby-${listKept()[0].id} --node w2`);
+    expect(listRows()).toHaveLength(1);
   });
 
   test("publishes no copy that has only sockets", async () => {
@@ -83,104 +62,10 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     service = "sql";
     await untilAttempted();
     rmSync(world.path("w1", "sql_data", "base"), { recursive: true });
-    const error = await refresh();
-    expect(listKept()).toHaveLength(1);
-    const { id } = listKept()[0];
-    expect(error).toMatch(
-      new RegExp(`sql_data is now empty.*failover sql --copy ${id}.*volume rm skein-standby-${id}`),
-    );
-    await run(`volume rm skein-standby-${id} --node w2`);
-    expect(await refresh()).toContain("skein.volume-ignore=/");
-    for (const [name, content] of [
-      ["sql_data", "mounted"],
-      ["sock", "data"],
-    ] as const) {
-      world.node("w1").engine.volumeStore.set(name, content);
-      await until("the volume's report", async () => (await world.copies(name))["w1"]?.Content === content);
-    }
-    expect(await run("service explain sql")).toContain("volume sql_data has no files");
-    service = "db";
-  });
-
-  test("keeps the copy when a wiped database initializes itself between two refreshes", async () => {
-    service = "pg";
-    await world.createService("pg", { "skein.standby": "1h" }, { container: { Env: ["PGDATA=/data"] } });
-    await until("the first copy", async () => Array.isArray(await refresh()));
-    mkdirSync(world.path("w1", "pg_data", "new"));
-    await refresh();
-    expect(listKept()).toEqual([]);
-    for (const name of ["base", "new"]) rmSync(world.path("w1", "pg_data", name), { recursive: true });
-    mkdirSync(world.path("w1", "pg_data", "base"));
-    await refresh();
-    expect(listKept()).toMatchObject([{ emptiedVolumes: ["pg_data"], wipedVolumes: ["pg_data"] }]);
-    service = "db";
-  });
-
-  /** Creates a service with a standby copy, and returns a function that recreates its volume with a new file. */
-  const createCopied = async (name: string): Promise<() => void> => {
-    service = name;
-    await world.createService(name, { "skein.standby": "1h" });
-    await until("the first copy", async () => (await untilAttempted()).capturedAt ?? Array.isArray(await refresh()));
-    return () => {
-      rmSync(world.path("w1", `${name}_data`, "base"), { recursive: true });
-      writeFileSync(file(`${name}_data`), "new");
-      // The count stays, because a source of version 0.3 has none that could make the volume outdated.
-      const identity = world.path("w1", `${name}_data`, "..", "skein-volume.json");
-      const ids = { id: "recreated", directoryId: "recreated" };
-      writeFileSync(identity, JSON.stringify({ ...JSON.parse(readFileSync(identity, "utf8")), ...ids }));
-      for (const content of [undefined, "data"] as const)
-        world.node("w1").engine.volumeStore.set(`${name}_data`, content);
-    };
-  };
-
-  test("keeps the copy when a volume is recreated before the first refresh of a successor", async () => {
-    (await createCopied("wiki"))();
     const { id } = await untilAttempted();
-    const event = { kind: "emptied", names: ["spool"] } as const;
-    await getLeader().submit({ kind: "noteStandby", standbyId: id, event }, AbortSignal.timeout(10_000));
-    await untilAttempted();
-    expect(listKept()).toMatchObject([{ id, wipedVolumes: ["wiki_data"] }]);
-  });
-
-  test("keeps the copy when an update adds a volume after a wipe, and restores the files with the advice", async () => {
-    (await createCopied("blog"))();
-    const { id } = await untilAttempted();
-    await world.node("w1").engine.createVolume("blog_cache", {});
-    world.node("w1").engine.volumeStore.set("blog_cache", "empty");
-    await run("service update --no-resolve-image --mount-add src=blog_cache,dst=/cache blog");
-    await until("the successor's refresh", async () => (await untilAttempted()).id !== id);
-    expect(listKept()).toMatchObject([{ id, wipedVolumes: ["blog_data"] }]);
-    const command = `service failover blog --yes --copy ${id}`;
-    await expect(run(command)).rejects.toThrow('"skein service rollback --yes blog"');
-    await run("service rollback --yes blog");
-    await run(command);
-    expect(readdirSync(world.path("w2", "blog_data"))).toEqual(["base"]);
-  });
-
-  test.each(["before", "during"])("keeps the copy when a volume is recreated %s a move", async (name) => {
-    const recreate = await createCopied(name);
-    const { copy } = MoveSource.prototype;
-    if (name === "before") recreate();
-    else
-      vi.spyOn(MoveSource.prototype, "copy").mockImplementationOnce(function (this: MoveSource, ...args) {
-        recreate();
-        return copy.apply(this, args);
-      });
-    expect(await world.move(name, "w2")).toMatchObject({ State: "completed" });
-    expect(listKept()).toMatchObject([{ wipedVolumes: [`${name}_data`] }]);
-  });
-
-  test("moves with the sidecar, and brings the wiped files back with the printed command", async () => {
-    service = "db";
-    rmSync(file("uploads"));
-    await run("service failover db");
-    await world.untilRunningOn("web", "w2");
-    expect(readdirSync(world.path("w2", "uploads"))).toEqual([]);
-    await untilAttempted();
-    const [, command] = /uploads lost its data.*"skein (.*)"/.exec(await run("service explain db")) ?? [];
-    await run(`${command} --yes`);
-    expect(readFileSync(file("uploads", "w2"), "utf8")).toBe("uploads");
-    await world.untilRunningOn("web", "w2");
+    expect(await refresh()).toMatch(new RegExp(`sql_data is now empty.*failover sql --copy ${id}`));
+    await run(`service failover sql --yes --copy ${id}`);
+    expect(readdirSync(world.path("w2", "sql_data"))).toEqual(["base"]);
   });
 
   /** Creates a service on w1 whose volume has never had files. */
@@ -236,26 +121,6 @@ describe.runIf(hasMountNamespaces)("a replica with a volume that becomes empty",
     });
     expect(await refresh()).toContain("became empty during the refresh");
     expect(listRows().filter(({ capturedAt }) => capturedAt)).toMatchObject([{ id }]);
-  });
-
-  test.each([
-    ["albums", "after a refresh has found it empty", true],
-    ["videos", "before the next refresh", false],
-  ])("keeps the files of the only volume of %s if it is wiped and gets a new file %s", async (name, _, isSeenEmpty) => {
-    await createEmpty(name, live);
-    const [upload, later] = [file(`${name}_data`), `${file(`${name}_data`)}2`];
-    writeFileSync(upload, Buffer.alloc(200_000, "x"));
-    expect(await refresh()).toEqual([`${name}_data`]);
-    const { id } = await untilAttempted();
-    rmSync(upload);
-    if (isSeenEmpty) expect(await refresh()).toContain(`--copy ${id}`);
-    writeFileSync(later, "new");
-    expect(await refresh()).toEqual([`${name}_data`]);
-    expect(listKept()).toMatchObject([{ id }]);
-    const titles = findProblems(getLeader().view(), Date.now()).map(({ title }) => title);
-    expect(titles.includes(`Volume ${name}_data of ${name} has lost all or most of its data`)).toBe(isSeenEmpty);
-    await run(`service failover --yes ${name} --copy ${id}`);
-    expect(readFileSync(file(`${name}_data`, "w2"))).toHaveLength(200_000);
   });
 
   test("copies a volume that may be empty without an alert, and fails over to that copy", async () => {

@@ -1,20 +1,9 @@
-import {
-  cpSync,
-  globSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { findProblems } from "../../../manager/api/overview/problem.ts";
-import { StandbySource } from "../../../worker/features/standby/source.ts";
 import { StandbyTarget } from "../../../worker/features/standby/target.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
@@ -164,124 +153,11 @@ describe.runIf(hasMountNamespaces)("a volume with a standby copy", () => {
     expect(readCopies("crm")).toContain("monday, tuesday");
   });
 
-  test("is neither outdated nor wiped after a copy to another disk", async () => {
+  test("is not outdated after a copy to another disk", async () => {
     await create("mail");
     takeSnapshot(world.path("w1", "mail_data", ".."))();
     await write("mail", "monday, tuesday");
     expect(listRows("mail")).toHaveLength(1);
     expect(listAlerts("mail")).toEqual([]);
-  });
-
-  test.each([
-    { name: "pg18", path: "18/docker", others: [] },
-    { name: "upgraded", path: "18/docker", others: ["17/docker/base", "dumps"] },
-    { name: "deep", path: "a/b/c/d/e/f", others: [] },
-  ])("keeps the copy of a database in $path that is reinitialized next to $others", async ({ name, path, others }) => {
-    await create(name);
-    const at = (...parts: readonly string[]): string => world.path("w1", `${name}_data`, ...parts);
-    const initialize = (): void => {
-      mkdirSync(at(path), { recursive: true });
-      for (const entry of readdirSync(at(path))) rmSync(at(path, entry), { recursive: true });
-      for (const entry of ["base", "global"]) mkdirSync(at(path, entry));
-    };
-    for (const other of others) mkdirSync(at(other), { recursive: true });
-    initialize();
-    await write(name, "initialized");
-    mkdirSync(at(path, "log"));
-    await write(name, "in normal use");
-    expect(listRows(name)).toHaveLength(1);
-    initialize();
-    await write(name, "reinitialized");
-    expect(listRows(name)).toContainEqual(expect.objectContaining({ wipedVolumes: [`${name}_data`] }));
-  });
-
-  test.each([
-    { name: "late", change: "reinitialized", isRecreated: true },
-    { name: "gone", change: "deleted", isRecreated: false },
-  ])("keeps the earlier copy of a database that is $change during a refresh", async ({ name, isRecreated }) => {
-    await create(name);
-    const base = world.path("w1", `${name}_data`, "base");
-    mkdirSync(world.path("w1", `${name}_data`, "global"));
-    writeFileSync(join(base, "table"), Buffer.alloc(1_000_000));
-    await write(name, "orders");
-    const { capturedAt } = await untilAttempted(name);
-    const { capture } = StandbySource.prototype;
-    const spy = vi.spyOn(StandbySource.prototype, "capture");
-    onTestFinished(() => spy.mockRestore());
-    spy.mockImplementationOnce(function (this: StandbySource, ...args) {
-      rmSync(base, { recursive: true });
-      if (isRecreated) mkdirSync(base);
-      if (isRecreated) writeFileSync(join(base, "catalog"), Buffer.alloc(500_000));
-      return capture.apply(this, args);
-    });
-    await write(name, "more orders");
-    const kept = listRows(name).find(({ wipedVolumes }) => wipedVolumes !== undefined);
-    expect(kept?.capturedAt).toBe(capturedAt);
-    expect(readCopies(name)).toContain("orders");
-  });
-
-  test("keeps another copy when a database is wiped again after a switch to its kept copy", async () => {
-    await create("twice");
-    for (const [node, other, rows] of [
-      ["w1", "w2", "before the first wipe"],
-      ["w2", "w1", "between the wipes"],
-    ] as const) {
-      await write("twice", rows, node);
-      const { id } = await untilAttempted("twice");
-      const base = world.path(node, "twice_data", "base");
-      rmSync(base, { recursive: true });
-      mkdirSync(base);
-      await write("twice", "reinitialized", node);
-      expect(listAlerts("twice")).toMatchObject([{ command: `skein service failover twice --copy ${id}` }]);
-      await run(`service failover twice --yes --copy ${id}`);
-      expect(readFileSync(file("twice", other), "utf8")).toBe(rows);
-    }
-  });
-
-  test("raises no alert when a database creates the file of a table again", async () => {
-    await create("unlogged");
-    const at = (name: string): string => world.path("w1", "unlogged_data", "base", name);
-    writeFileSync(at("orders"), Buffer.alloc(700_000));
-    writeFileSync(at("staging"), Buffer.alloc(300_000));
-    await write("unlogged", "before the crash");
-    writeFileSync(at("staging.new"), "");
-    renameSync(at("staging.new"), at("staging"));
-    await write("unlogged", "after the crash");
-    expect(listAlerts("unlogged")).toEqual([]);
-  });
-
-  test("keeps the copy of a single database file that starts over, but not of a file that is saved or rotated", async () => {
-    await world.createService("lite", { "skein.standby": "1h" });
-    const replace = (name: string, bytes: number): void => {
-      const path = world.path("w1", "lite_data", name);
-      writeFileSync(`${path}.new`, Buffer.alloc(bytes));
-      renameSync(`${path}.new`, path);
-    };
-    for (let index = 0; index < 30; index += 1) replace(`upload-${index}`, 10_000);
-    for (const name of ["app.db", "app.db-wal", "access.log"]) replace(name, 1_000_000);
-    await write("lite", "initialized");
-    replace("app.db", 900_000);
-    for (const name of ["app.db-wal", "access.log"]) replace(name, 10);
-    await write("lite", "in normal use");
-    expect(listRows("lite")).toHaveLength(1);
-    replace("app.db", 4_096);
-    await write("lite", "reinitialized");
-    expect(listRows("lite")).toContainEqual(expect.objectContaining({ wipedVolumes: ["lite_data"] }));
-  });
-
-  test("keeps one copy without an alert when a dump halves, and still detects a wipe afterwards", async () => {
-    await world.createService("redis", { "skein.standby": "1h" });
-    const save = async (bytes: number): Promise<void> => {
-      const path = world.path("w1", "redis_data", "dump.rdb");
-      writeFileSync(`${path}.new`, Buffer.alloc(bytes));
-      renameSync(`${path}.new`, path);
-      await write("redis", `${bytes} bytes`);
-    };
-    for (const bytes of [1_000_000, 400_000, 1_000_000, 300_000]) await save(bytes);
-    expect(listRows("redis").filter(({ emptiedVolumes }) => emptiedVolumes !== undefined)).toHaveLength(1);
-    expect(listAlerts("redis")).toEqual([]);
-    await save(88);
-    expect(listRows("redis")).toContainEqual(expect.objectContaining({ wipedVolumes: ["redis_data"] }));
-    expect(listAlerts("redis")).toHaveLength(1);
   });
 });

@@ -178,9 +178,7 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
     fs.rmdirSync(data);
     fs.renameSync(`${data}.away`, data);
     await refresh();
-    await untilStatus((status) => status.Copy?.ID !== Copy?.ID);
-    const removal = await cli("volume", "rm", `skein-standby-${Copy?.ID}`, "--node", "w2");
-    expect(removal.exitCode, removal.stderr).toBe(0);
+    expect((await untilStatus(({ Error: error }) => error === undefined)).Copy?.ID).toBe(Copy?.ID);
   });
 
   test("does not move an emptied volume, because the standby copy would be deleted afterwards", async () => {
@@ -380,9 +378,13 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
     expect(seed).toHaveBeenCalled();
   });
 
-  test("deletes its files when the service is removed", async () => {
+  test("deletes its files, except for the restore points, when the service is removed", async () => {
     await world.request("DELETE", "/services/db");
-    await until("the cleanup", async () => !/skein-/.test([...listVolumes("w1"), ...listVolumes("w2")].join()));
-    for (const node of ["w1", "w2"]) expect(listVolumes(node).join()).toMatch(/^db_data,db_data\.before-\w+$/);
+    const listOthers = (node: string): string =>
+      listVolumes(node)
+        .filter((name) => name !== "skein-history-db.1")
+        .join();
+    await until("the cleanup", async () => !/skein-/.test(listOthers("w1") + listOthers("w2")));
+    for (const node of ["w1", "w2"]) expect(listOthers(node)).toMatch(/^db_data,db_data\.before-\w+$/);
   });
 });

@@ -10,7 +10,7 @@ import { docker, dockerCommand, engine, eventually, lab, skein } from "../harnes
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { execInService, findContainer, query } from "./postgres-client.ts";
 import { startMeter, type Usage } from "./refresh-meter.ts";
-import { countChangedBytes, evictFiles, listCachedFiles } from "./standby-storage.ts";
+import { countChangedBytes, evictFiles, listCachedFiles, measureHistory } from "./standby-storage.ts";
 import { type FileSystem, VolumeDisk } from "./volume-disk.ts";
 
 /*
@@ -163,6 +163,29 @@ function describeUsage(before: Usage, after: Usage, refreshes: number): string {
   return `${getMean("writtenMb")} MB written in ${getMean("cpuSeconds")} CPU seconds`;
 }
 
+/** A restart causes a restore point. The first two read the whole copy, because each generation has its own files. */
+async function measureRestorePoints(subject: string, name: string): Promise<void> {
+  const disk = (disks as Pair<VolumeDisk>)[1];
+  const read = await startMeter("w2", disk);
+  let history = await measureHistory(disk);
+  report(`${subject}: the first restore point, in refresh 2, uses ${history.mb.toFixed(0)} MB`);
+  for (let count = 0; count < 2; count += 1) {
+    await untilNextRefresh(name);
+    const [before, startedAt] = [{ ...history, usage: await read() }, performance.now()];
+    await docker("m1", "service", "update", "--force", name);
+    await execInService("w1", name, "sh", "-c", `until psql -c "select 1"; do sleep 1; done; ${loadScript}`);
+    while (history.points === before.points) {
+      expect((await untilNextRefresh(name)).RestorePointError).toBeUndefined();
+      history = await measureHistory(disk);
+    }
+    const usage = describeUsage(before.usage, await read(), 1);
+    const timing = `done ${Math.round((performance.now() - startedAt) / 1_000)} s after the restart`;
+    report(
+      `${subject}, restore point ${history.points}: adds ${(history.mb - before.mb).toFixed(0)} MB; ${timing}; standby ${usage}, including the refresh`,
+    );
+  }
+}
+
 async function createFiles(name: string, directories: number): Promise<void> {
   const container = await create(name, "sh", "-c", getFilesScript(directories));
   await engine("w1", "exec", container, "sh", "-c", "until [ -e /tmp/ready ]; do sleep 0.2; done; sleep 2");
@@ -301,6 +324,7 @@ for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => siz
         if (!isLargest) changedBytes += countChangedBytes((disks as Pair<VolumeDisk>)[1]);
       },
     });
+    if (cost !== undefined && size !== "1GB") await measureRestorePoints(subject, name);
     if (isLargest) return;
     const { refreshes, writtenMb } = assertPresent(cost, "the cost of a refresh");
     const changedMb = changedBytes / refreshes / 1e6;

@@ -25,6 +25,14 @@ export function countChangedBytes(disk: VolumeDisk): number {
   return bytes;
 }
 
+/** Returns the number of restore points on the disk, and the disk space that they use. */
+export async function measureHistory(disk: VolumeDisk): Promise<{ readonly points: number; readonly mb: number }> {
+  const directory = assertPresent(globSync(`${disk.mountPoint}/skein-history-*/_data`)[0], "the restore points");
+  const { stdout } = await run(["du", "--summarize", "--block-size=1", directory]);
+  const { points } = JSON.parse(readFileSync(`${directory}/points.json`, "utf8"));
+  return { points: points.length, mb: Number.parseInt(stdout, 10) / 1e6 };
+}
+
 const [newChunk, oldChunk] = [Buffer.alloc(128 * blockBytes), Buffer.alloc(128 * blockBytes)];
 
 function compareFiles(newer: string, older: string): number {

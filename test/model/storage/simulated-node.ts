@@ -38,6 +38,8 @@ export class SimulatedNode {
   /** The volumes whose own disk is not mounted. */
   readonly unmounted = new Set<string>();
   readonly counts = new Map<string, RefreshCount>();
+  /** The volumes of each standby copy on the node, by the ID of its standby. */
+  readonly standbyCopies = new Map<string, ReadonlyMap<string, number>>();
   readonly #directoryIds = new Map<string, number>();
   #recreations = 0;
   /** The volumes of the running containers, by task. */
@@ -134,7 +136,8 @@ export class SimulatedNode {
       case "volumes": {
         const { name, tags } = assertPresent(job.volumes[step], "a volume");
         this.#isPaused = job.pause !== undefined;
-        return target.store(tags, assertPresent(this.volumes.get(name), name));
+        const volumes = job.standbyId === undefined ? this.volumes : this.standbyCopies.get(job.standbyId);
+        return target.store(tags, assertPresent(volumes?.get(name), name));
       }
       case "dump":
         return target.store(job.tags, this.volumes.get(this.containers.get(job.taskId)?.[0] ?? "") ?? 0);

@@ -68,6 +68,10 @@ export class SimulatedStandbys {
           capturedAt: operation.capturedAt,
           refreshCounts: operation.refreshCounts ?? [],
         };
+        disk.standbyCopies.set(
+          id,
+          new Map(files.current.versions.map((version, index) => [`${names[index]}`, version])),
+        );
         return null;
       case "install":
         return {

@@ -10,7 +10,7 @@ import type { BackupStore } from "./store.ts";
 /** The parts of the worker that backup jobs use. */
 export type BackupHost = Pick<
   FeatureHost,
-  "engine" | "installer" | "clock" | "findContainer" | "prepareContainer" | "removeTaskFiles"
+  "engine" | "installer" | "clock" | "findContainer" | "prepareContainer" | "removeTaskFiles" | "readStandbyCopy"
 >;
 
 export interface JobContext extends BackupHost {

@@ -7,7 +7,14 @@ import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import type { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { DirectoryInfo, DirectoryQuery } from "../../../model/backup/directory.ts";
-import type { BackupJobItem, JobPoll, JobReport, Snapshot, SnapshotQuery } from "../../../model/backup/job.ts";
+import type {
+  BackupJobItem,
+  JobPoll,
+  JobReport,
+  RestoreJob,
+  Snapshot,
+  SnapshotQuery,
+} from "../../../model/backup/job.ts";
 import { longPauseChoices } from "../../../model/backup/job.ts";
 import type { RepositoryAccess } from "../../../model/backup/target.ts";
 import type { Topics } from "../../../model/node/query.ts";
@@ -44,6 +51,12 @@ export interface BackupRunnerOptions extends BackupHost, Omit<ResticOptions, "ca
    */
   readonly directory: string;
   readonly log: Log;
+  /** Calls `work` with access to a repository of restore points. */
+  withHistory<Result>(
+    history: NonNullable<RestoreJob["history"]>,
+    signal: AbortSignal,
+    work: (access: RepositoryAccess) => Promise<Result>,
+  ): Promise<Result>;
   /** Aborts when skeind stops. */
   readonly signal: AbortSignal;
 }
@@ -291,6 +304,12 @@ export class BackupRunner {
       },
       getRemovedHosts: () => this.#activeJobs.get(id)?.removedHosts ?? [],
     };
+    if (job.kind === "restore" && job.history !== undefined)
+      return await this.#options.withHistory(job.history, signal, (history) =>
+        this.#withRepository(history, { ...use, emptyCache: id }, (opened) =>
+          restoreBackup(item, job, opened, context),
+        ),
+      );
     return await this.#withRepository(access, use, async (repository) => {
       switch (job.kind) {
         case "volumes":

@@ -1,3 +1,4 @@
+import { assertPresent } from "../../../base/assert.ts";
 import { sum } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import { awaitAll } from "../../../base/io/parallel.ts";
@@ -40,6 +41,7 @@ interface BackupSource {
 }
 
 export async function backUpVolumes(job: VolumesJob, repository: Repository, context: JobContext): Promise<JobResult> {
+  if (job.standbyId !== undefined) return await backUpStandbyCopy(job, job.standbyId, repository, context);
   const { engine } = context;
   const volumes = await Promise.all(
     job.volumes.map(async (volume) => ({
@@ -47,18 +49,53 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
       directory: (await requireLocalVolume(engine, volume.name, { needsData: true })).directory,
     })),
   );
-  // Tag snapshots with the ID of the engine's volume store. The path alone does not identify a volume, because replicas
-  // on different nodes use the same path.
-  const sourceTag = `source=${await engine.volumeStore.id()}`;
-  const { snapshots: allSnapshots, findings } = await prepareBackup(job, repository, context);
-  const snapshots = allSnapshots.filter(({ tags }) => tags.includes(sourceTag));
-  const sources = volumes.map(({ name, tags, directory }): BackupSource => {
-    return { name, directory, tags: [...tags, sourceTag], ...findParentSnapshot(snapshots, directory) };
-  });
+  const { toSource, findings } = await prepareSources(job, repository, context);
+  const sources = volumes.map(toSource);
   const result = { ...(await copyVolumes(job, sources, repository, context)), ...findings };
   // If the volume is mounted at the wrong path and the image declares no VOLUME, the data is in the container itself.
   if (result.bytes !== 0 || job.inspects === undefined) return result;
   return { ...result, outsideData: [...(result.outsideData ?? []), { kind: "container-layer", path: "/" }] };
+}
+
+/** Opens the repository, and returns a function that adds the tags and the parent snapshot to a volume. */
+async function prepareSources(job: VolumesJob, repository: Repository, context: JobContext) {
+  // Tag snapshots with the ID of the engine's volume store. The path alone does not identify a volume, because replicas
+  // on different nodes use the same path.
+  const sourceTag = `source=${await context.engine.volumeStore.id()}`;
+  const { snapshots: allSnapshots, findings } = await prepareBackup(job, repository, context);
+  const snapshots = allSnapshots.filter(({ tags }) => tags.includes(sourceTag));
+  const toSource = ({ name, tags, directory }: Pick<BackupSource, "name" | "tags" | "directory">): BackupSource => {
+    return { name, directory, tags: [...tags, sourceTag], ...findParentSnapshot(snapshots, directory) };
+  };
+  return { toSource, findings };
+}
+
+/** The first pass uploads the data while refreshes continue. They wait only for the second pass, which uploads little. */
+async function backUpStandbyCopy(
+  job: VolumesJob,
+  id: string,
+  repository: Repository,
+  context: JobContext,
+): Promise<JobResult> {
+  const { readStandbyCopy, signal } = context;
+  const { toSource, findings } = await prepareSources(job, repository, context);
+  const copy = { id, names: job.volumes.map(({ name }) => name) };
+  const listSources = (directories: readonly VolumeDirectory[]): readonly BackupSource[] =>
+    job.volumes.map((volume, index) =>
+      toSource({ ...volume, directory: assertPresent(directories[index], volume.name) }),
+    );
+  const changing = listSources(await readStandbyCopy(copy, signal, async (directories) => directories)).map(
+    (source) => ({ ...source, tags: [...source.tags, firstPassTag] }),
+  );
+  const firstPass = await repository.retryWhileLocked(() =>
+    runBackupPass(changing, { tolerates: "all", signal }, repository, context),
+  );
+  const results = await repository.retryWhileLocked(() =>
+    readStandbyCopy(copy, signal, (directories, within) =>
+      runBackupPass(listSources(directories), { tolerates: "none", signal: within }, repository, context),
+    ),
+  );
+  return { ...summarizeBackupResults(results, firstPass), ...findings };
 }
 
 async function copyVolumes(

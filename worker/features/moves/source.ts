@@ -12,7 +12,6 @@ import { inspectContent } from "../../engine/volumes/directory.ts";
 import type { ChannelOpener } from "../../io/session/channels.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
 import { type LocalVolume, requireLocalVolume } from "../../io/volumes/local-directory.ts";
-import { OriginCollector } from "../../io/volumes/origin.ts";
 import { describeRemappedRoot, findChanges, sendChanges, settleVolume } from "../../io/volumes/transfer/pass.ts";
 import { requireRsync } from "../../io/volumes/transfer/rsync.ts";
 import { VersionSet } from "../../io/volumes/version-set.ts";
@@ -47,10 +46,8 @@ export class MoveSource {
       const volume = await this.#open(name, operation.serviceId);
       const { directory, labels } = volume;
       await requireRsync(directory, signal);
-      const origin = new OriginCollector();
-      const listing = await listVolumeFiles(directory, { isLive: true, signal, onEntry: origin.add });
+      const listing = await listVolumeFiles(directory, { isLive: true, signal });
       volumes.push({
-        ...(await origin.read(this.#engine, name, directory)),
         labels,
         diskBytes: listing.diskBytes,
         isEmpty: (await inspectContent(volume)) !== "data",

@@ -55,6 +55,7 @@ export function createStandbyFeature(host: FeatureHost): WorkerFeature {
         .then((hasChanged) => (hasChanged ? file.save() : undefined))
         .catch((error: unknown) => host.log("warn", "failed to unpause a task", { reason: getErrorMessage(error) }));
     },
+    readStandbyCopy: handler.readCopy,
     seedVolume: (request, signal) => handler.seed(request, signal),
     stop: () =>
       handler.stop().catch((error: unknown) =>

@@ -8,15 +8,16 @@ import type {
   StandbyExportRequest,
   StandbyOperation,
 } from "../../../model/volume/standby-protocol.ts";
-import type { FeatureHost, SeedRequest } from "../../io/feature.ts";
+import type { FeatureHost, SeedRequest, StandbyCopyReader } from "../../io/feature.ts";
 import { writeArchive } from "../../io/volumes/archive.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
+import { RestorePointKeeper } from "./restore-points.ts";
 import { StandbySource } from "./source.ts";
 import { StandbyTarget } from "./target.ts";
 
 type HandlerHost = Pick<
   FeatureHost,
-  "engine" | "installer" | "channels" | "clock" | "isRestoringVolume" | "pullImage" | "log"
+  "engine" | "installer" | "channels" | "clock" | "isRestoringVolume" | "pullImage" | "keepRestorePoint" | "log"
 >;
 
 /** A node uses either `source` or `target`. */
@@ -25,7 +26,7 @@ interface StandbyState {
   readonly target: StandbyTarget;
   /** Aborts the incoming transfers. */
   transfers: AbortController;
-  /** The running exports of the copy, with their results. */
+  /** The running exports and backups of the copy, with their results. */
   readonly exports: Map<AbortController, Promise<unknown>>;
 }
 
@@ -58,13 +59,26 @@ export class StandbyHandler {
       .finally(() => signal.removeEventListener("abort", close));
   }
 
-  /** Refreshes wait for the export, because they would overwrite its files. A failover or a move aborts it. */
-  async export({ id, name }: StandbyExportRequest, stream: Duplex, outer: AbortSignal): Promise<void> {
+  export({ id, name }: StandbyExportRequest, stream: Duplex, outer: AbortSignal): Promise<void> {
+    const find = (target: StandbyTarget) => target.findCopy(name);
+    return this.#read(id, outer, find, (directory, signal) => writeArchive(directory, stream, signal));
+  }
+
+  readonly readCopy: StandbyCopyReader = ({ id, names }, outer, work) =>
+    this.#read(id, outer, (target, signal) => target.findIntactVolumes(names, signal), work);
+
+  /** Refreshes wait for `work`, because they would overwrite its files. A failover or a move aborts it. */
+  async #read<Files, Result>(
+    id: string,
+    outer: AbortSignal,
+    find: (target: StandbyTarget, signal: AbortSignal) => Promise<Files>,
+    work: (files: Files, signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
     const { target, exports } = this.#getState(id);
     const controller = new AbortController();
     const signal = AbortSignal.any([outer, controller.signal]);
     const result = this.#queue.run(id, signal, async () => {
-      const written = writeArchive(await target.findCopy(name), stream, signal);
+      const written = work(await find(target, signal), signal);
       exports.set(controller, Promise.allSettled([written]));
       return { written };
     });
@@ -72,11 +86,12 @@ export class StandbyHandler {
     exports.delete(controller);
     signal.throwIfAborted();
     if (outcome.status === "rejected") throw outcome.reason;
+    return outcome.value;
   }
 
   #abortExports(id: string): void {
     for (const controller of this.#getState(id).exports.keys())
-      controller.abort(precondition("the export was interrupted, because the standby copy is being used or removed"));
+      controller.abort(precondition("the transfer was interrupted, because the standby copy is being used or removed"));
   }
 
   seed(request: SeedRequest, signal: AbortSignal): Promise<void> {
@@ -124,10 +139,14 @@ export class StandbyHandler {
         return await target.install(operation, signal);
       case "revert":
         return await target.revert(operation);
-      case "remove":
+      case "remove": {
+        // The source may have lost data since the last refresh, and the successor's first copy cannot notice that.
+        const reason = operation.history && (await target.keepCopy(operation.history, "replacement", signal));
+        if (reason !== undefined) this.#host.log("warn", "failed to store a restore point", { reason });
         this.#states.delete(operation.id);
         await this.#host.engine.removeVolume(getStorageName(operation.id));
         return null;
+      }
       default:
         throw new SkeinError("NOT_IMPLEMENTED", { reason: "unknown standby operation: upgrade skeind on the node" });
     }
@@ -136,7 +155,7 @@ export class StandbyHandler {
   #getState(id: string): StandbyState {
     const state = this.#states.get(id) ?? {
       source: new StandbySource(this.#host, this.#leases),
-      target: new StandbyTarget(this.#host.engine, id, this.#host.installer),
+      target: new StandbyTarget(this.#host.engine, id, this.#host.installer, new RestorePointKeeper(this.#host)),
       transfers: new AbortController(),
       exports: new Map(),
     };

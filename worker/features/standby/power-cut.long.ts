@@ -119,7 +119,6 @@ async function createPair(isLive: boolean) {
       captureId,
       maxPauseMs: 600_000,
       isLive,
-      watchedPaths: [],
     };
     const baseId = await target.open({ ...operation, source: await source.stage(operation, signal) }, signal);
     write();

@@ -83,9 +83,9 @@ export class VolumeSnapshot {
     this.#canClone = canClone;
   }
 
-  async scan(volume: VolumeDirectory, signal: AbortSignal, onListed?: ChangeOptions["onListed"]): Promise<Scan> {
+  async scan(volume: VolumeDirectory, signal: AbortSignal): Promise<Scan> {
     const settledBefore = await settleVolume(volume, signal);
-    return await this.#compare(volume, { isLive: true, settledBefore, signal, onListed });
+    return await this.#compare(volume, { isLive: true, settledBefore, signal });
   }
 
   /**

@@ -12,7 +12,7 @@ import { taskWith } from "../../test/sample.ts";
 import { VolumeSnapshot } from "./snapshot.ts";
 import { StandbySource } from "./source.ts";
 
-const operation = { id: "s1", names: ["data"], serviceId: "db", captureId: "c1", maxPauseMs: 60_000, watchedPaths: [] };
+const operation = { id: "s1", names: ["data"], serviceId: "db", captureId: "c1", maxPauseMs: 60_000 };
 const { signal } = new AbortController();
 const starting = { Status: "starting", FailingStreak: 0 };
 const healthy = { Status: "healthy", FailingStreak: 0 };

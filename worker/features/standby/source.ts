@@ -1,4 +1,4 @@
-import { assertPresent } from "../../../base/assert.ts";
+import { hash } from "node:crypto";
 import { getErrorMessage, precondition } from "../../../base/error.ts";
 import { getStorageName } from "../../../base/standby-storage.ts";
 import {
@@ -13,7 +13,6 @@ import type { FeatureHost } from "../../io/feature.ts";
 import { listVolumeFiles, type VolumeListing } from "../../io/volumes/file-list.ts";
 import { waitForHealthChecks } from "../../io/volumes/health-gate.ts";
 import { getSubdirectory, requireLocalVolume, type VolumeDirectory } from "../../io/volumes/local-directory.ts";
-import { OriginCollector, readEntries } from "../../io/volumes/origin.ts";
 import type { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { advanceRefreshCounts } from "../../io/volumes/refresh-counts.ts";
 import { describeRemappedRoot, findChanges, sendChanges } from "../../io/volumes/transfer/pass.ts";
@@ -69,27 +68,14 @@ export class StandbySource {
       this.#capture = undefined;
     } else await this.#resume(existing, signal);
     const volumes = [];
-    for (const [index, name] of names.entries()) {
+    for (const name of names) {
       const volume = await requireLocalVolume(engine, name, { needsData: true });
       const { directory, labels } = volume;
-      const origin = new OriginCollector(operation.watchedPaths[index]);
-      const scan = await this.#getSnapshot(name).scan(directory, signal, origin.add);
-      volumes.push({
-        name,
-        directory,
-        labels,
-        scan,
-        origin: await origin.read(engine, name, directory),
-        isEmpty: (await inspectContent(volume)) !== "data",
-      });
+      const scan = await this.#getSnapshot(name).scan(directory, signal);
+      volumes.push({ name, directory, labels, scan, isEmpty: (await inspectContent(volume)) !== "data" });
     }
     const report = {
-      volumes: volumes.map(({ labels, scan, isEmpty, origin }) => ({
-        ...origin,
-        labels,
-        diskBytes: scan.listing.diskBytes,
-        isEmpty,
-      })),
+      volumes: volumes.map(({ labels, scan, isEmpty }) => ({ labels, diskBytes: scan.listing.diskBytes, isEmpty })),
       remappedRoot: await describeRemappedRoot(engine),
     };
     const estimate = (ms: number) => ({ expectedPauseMs: Math.ceil(ms) });
@@ -179,7 +165,7 @@ export class StandbySource {
         if ((await listVolumeFiles(volume, { isLive: false, signal })).fingerprint !== listings[index]?.fingerprint)
           return { pausedMs, error: `another process changed volume ${name} while it was being copied` };
       this.#capture = createCapture(captureId, listings);
-      return { pausedMs, error: "", ...(await readWatchedPaths(operation, volumes, listings)) };
+      return { pausedMs, error: "", writers: identifyWriters(writers.running) };
     } catch (error) {
       signal.throwIfAborted();
       await this.#freeSpaceAfter(error, id);
@@ -192,12 +178,12 @@ export class StandbySource {
     volumes: readonly NamedPaths[],
     signal: AbortSignal,
   ): Promise<CaptureReport> {
-    const { id, captureId } = operation;
+    const { id, names, serviceId, captureId } = operation;
     try {
       const listings = [];
       for (const paths of volumes) listings.push(await this.#getSnapshot(paths.name).captureLive(paths, signal));
       this.#capture = createCapture(captureId, listings);
-      return { pausedMs: 0, error: "", ...(await readWatchedPaths(operation, volumes, listings)) };
+      return { pausedMs: 0, error: "", writers: identifyWriters((await this.#listWriters(names, serviceId)).running) };
     } catch (error) {
       await this.#freeSpaceAfter(error, id);
       throw error;
@@ -314,14 +300,6 @@ function createCapture(id: string, listings: readonly CapturedListing[]): Captur
   return { id, fingerprints: isSettled ? listings.map(({ fingerprint }) => fingerprint).join() : undefined, listings };
 }
 
-async function readWatchedPaths(
-  { watchedPaths }: Operation<"capture">,
-  volumes: readonly NamedPaths[],
-  listings: readonly VolumeListing[],
-): Promise<Pick<CaptureReport, "volumes">> {
-  const reports = volumes.map(async ({ volume }, index) => {
-    const listing = assertPresent(listings[index], "the volume's listing");
-    return { entries: await readEntries(volume, watchedPaths[index] ?? [], listing) };
-  });
-  return { volumes: await Promise.all(reports) };
+function identifyWriters(containerIds: readonly string[]): string {
+  return hash("sha256", containerIds.toSorted().join());
 }

@@ -12,12 +12,22 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isHostPath } from "../../../model/volume/data-mount.ts";
 import { getKeptVolumeName, movedByLabel, stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
+import {
+  type CopyOwner,
+  type HistoryRequest,
+  hasLostHalf,
+  type RestorePointReason,
+  type VolumeSize,
+} from "../../../model/volume/restore-point.ts";
 import type {
   InstallReport,
+  PublishHistory,
+  PublishReport,
   StandbyDataRequest,
   StandbyOperation,
   StorageReport,
 } from "../../../model/volume/standby-protocol.ts";
+import { isTransientDirectory } from "../../../model/volume/transient-path.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
 import type { SeedRequest } from "../../io/feature.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";
@@ -35,6 +45,7 @@ import {
   requireReplaceable,
 } from "../../io/volumes/transfer/install.ts";
 import { describeRemappedRoot, receiveChanges } from "../../io/volumes/transfer/pass.ts";
+import type { RestorePointKeeper } from "./restore-points.ts";
 import { createStorage, findStorage, isDiskFullError, requireSpace, requireStorage } from "./storage.ts";
 
 type Operation<Kind> = StandbyOperation & { readonly kind: Kind };
@@ -51,6 +62,10 @@ interface StandbyRecord {
   readonly sizes: Readonly<Record<string, VolumeSize>>;
   /** See `Standby`. */
   readonly refreshCounts?: readonly RefreshCount[];
+  /** The replica at the time of the capture. Absent if the leader sent no `history`, like `writers`. */
+  readonly owner?: CopyOwner;
+  /** See `CaptureReport`. */
+  readonly writers?: string;
   /** The capture in the other generation. Absent once anything may have been written to that generation. */
   readonly spareCaptureId?: string;
   /** Set while the current generation's directories may be in the service's volumes. */
@@ -71,9 +86,11 @@ export class StandbyTarget {
   readonly #engine: Engine;
   readonly #id: string;
   readonly #installer: VolumeInstaller;
+  readonly #keeper: Pick<RestorePointKeeper, "keep">;
   #refresh: OpenRefresh | undefined;
 
-  constructor(engine: Engine, id: string, installer: VolumeInstaller) {
+  constructor(engine: Engine, id: string, installer: VolumeInstaller, keeper: Pick<RestorePointKeeper, "keep">) {
+    this.#keeper = keeper;
     this.#installer = installer;
     this.#engine = engine;
     this.#id = id;
@@ -141,9 +158,9 @@ export class StandbyTarget {
   }
 
   async publish(
-    { names, captureId, capturedAt, protectedNames = [], refreshCounts = [] }: Operation<"publish">,
+    { names, captureId, capturedAt, protectedNames = [], refreshCounts = [], history }: Operation<"publish">,
     signal: AbortSignal,
-  ): Promise<null> {
+  ): Promise<PublishReport> {
     const { generation, labels, missingNames, mayBeEmpty } = this.#requireRefresh(captureId);
     this.#refresh = undefined;
     if (missingNames.size > 0) throw precondition(`volume ${[...missingNames].join(", ")} was not received`);
@@ -158,9 +175,29 @@ export class StandbyTarget {
     const sizes: Record<string, VolumeSize> = {};
     for (const name of names) sizes[name] = await measure(getSubdirectory(storage, generation, name), signal);
     await flushVolume(storage, signal);
+    const reason = previous && history && getKeepReason(previous, sizes, history);
+    const historyError = reason && history && (await this.keepCopy(history, reason, signal));
+    if (historyError && reason === "deletion" && history?.mayRefuse === true) return { historyError, isRefused: true };
     const spare = previous && { spareCaptureId: previous.captureId };
-    await writeRecord(storage, { current: generation, captureId, capturedAt, labels, sizes, refreshCounts, ...spare });
-    return null;
+    const origin = history && { owner: history.owner, ...(history.writers && { writers: history.writers }) };
+    const record = { current: generation, captureId, capturedAt, labels, sizes, refreshCounts };
+    await writeRecord(storage, { ...record, ...spare, ...origin });
+    return historyError ? { historyError } : {};
+  }
+
+  /** Stores the current generation as a restore point, if there is one. Returns the reason for a failure. */
+  async keepCopy(
+    request: HistoryRequest,
+    reason: RestorePointReason,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const { storage, record } = await this.#find();
+    if (record === undefined || record.isInstalling === true) return undefined;
+    const { current, captureId, capturedAt, labels, sizes, owner = request.owner } = record;
+    const volumes = Object.keys(labels).map((name) => {
+      return { name, directory: getSubdirectory(storage, current, name), bytes: sizes[name]?.bytes ?? 0 };
+    });
+    return await this.#keeper.keep({ ...request, owner, reason, captureId, capturedAt, volumes }, signal);
   }
 
   /** The current generation's directories are the staging directories. Safe to repeat. */
@@ -232,6 +269,17 @@ export class StandbyTarget {
     if (record === undefined) throw precondition("the standby copy no longer exists");
     if (record.isInstalling === true) throw precondition("a failover is using the standby copy");
     return getSubdirectory(storage, record.current, ...(name === undefined ? [] : [name]));
+  }
+
+  /** Like `findCopy`, but throws if files are missing. */
+  async findIntactVolumes(names: readonly string[], signal: AbortSignal): Promise<readonly VolumeDirectory[]> {
+    const generation = await this.findCopy(undefined);
+    const { storage, record } = await this.#find();
+    for (const name of names) {
+      const damage = record && (await findDamage(storage, record, name, signal));
+      if (damage !== undefined) throw precondition(`the standby copy of volume ${name} is damaged (${damage})`);
+    }
+    return names.map((name) => getSubdirectory(generation, name));
   }
 
   /** Lets `fill` supply the files from which the first refresh starts. Does nothing after the first call. */
@@ -306,6 +354,20 @@ export async function describeStorage(engine: Engine, id: string): Promise<Stora
   return { copy: { capturedAt, volumes, refreshCounts, ...(stack !== undefined && { stack }) } };
 }
 
+/** Returns why the current generation is worth keeping before a generation with these sizes replaces it. */
+function getKeepReason(
+  current: StandbyRecord,
+  sizes: StandbyRecord["sizes"],
+  { owner, writers, wasEmpty = false }: PublishHistory,
+): RestorePointReason {
+  const hasShrunk = owner.mounts.some(({ name, path }) => {
+    const [before, after] = [current.sizes[name], sizes[name]];
+    return before !== undefined && after !== undefined && !isTransientDirectory(path) && hasLostHalf(before, after);
+  });
+  if (hasShrunk || wasEmpty) return "deletion";
+  return writers === current.writers ? "hourly" : "restart";
+}
+
 function getSpare(record: StandbyRecord | undefined): Generation {
   return record?.current === "a" ? "b" : "a";
 }
@@ -322,7 +384,7 @@ async function prepareSpare(storage: VolumeDirectory, record: StandbyRecord, sig
   return true;
 }
 
-/** Applies only to a replica without any files, because a spool or socket volume is often empty. See `listProtectedVolumes`. */
+/** Applies only to a replica without any files, because a spool or socket volume is often empty. */
 async function rejectEmptiedSource(
   storage: VolumeDirectory,
   record: StandbyRecord | undefined,
@@ -333,11 +395,6 @@ async function rejectEmptiedSource(
   for (const name of names)
     if ((await readdir(getSubdirectory(storage, record.current, name))).some((entry) => entry !== "lost+found"))
       throw precondition(`volume ${name} is now empty on the source, so the previous copy is kept`);
-}
-
-interface VolumeSize {
-  readonly files: number;
-  readonly bytes: number;
 }
 
 /** Uses no inode numbers or times, because these change if Docker's data directory is copied to another disk. */

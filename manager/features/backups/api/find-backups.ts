@@ -39,7 +39,7 @@ import { findManagerNode, readRepository } from "./repositories.ts";
 /* Finds backups in the repositories of a target, including the backups of services that were renamed or removed. */
 
 export interface BackupListing extends Omit<RepositoryContent, "snapshots"> {
-  readonly target: BackupTarget;
+  readonly target: Pick<BackupTarget, "id" | "url">;
   readonly repository: string;
   /** Newest first. */
   readonly backups: readonly StoredBackup[];
@@ -198,7 +198,7 @@ export function describeMissingBackup(
 export function toBackupSummary(view: View, backup: StoredBackup, listing: BackupListing): BackupSummary {
   const { target, repository, idsByNode } = listing;
   const hostnames = listHolders(backup, listing).map((nodeId) => getNodeName(view, nodeId));
-  const { id, service, slot, time, mode, image, parts } = backup;
+  const { id, service, slot, time, mode, image, parts, restorePoint } = backup;
   return {
     ID: id,
     ...(service !== undefined && { Service: service }),
@@ -206,6 +206,11 @@ export function toBackupSummary(view: View, backup: StoredBackup, listing: Backu
     Target: target.id,
     Repository: `${target.url}/${repository}`,
     ...(hostnames.length > 0 && hostnames.length < idsByNode.size && { Hostnames: hostnames.sort() }),
+    ...(restorePoint && {
+      Repository: restorePoint.volume,
+      RestorePoint: restorePoint.reason,
+      Hostnames: [getNodeName(view, restorePoint.nodeId)],
+    }),
     ...(isFromReplacedManager(backup, view.cluster()) && { IsFromReplacedManager: true }),
     CreatedAt: new Date(time).toISOString(),
     ...(mode && { Mode: mode }),

@@ -1,7 +1,8 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { SkeinError } from "../../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import type { BackupCondition, BackupList, BackupStatus, RunSummary } from "../../../../model/backup/api.ts";
+import { findBackupTarget } from "../../../../model/backup/coverage.ts";
 import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
 import { defaultRetention, formatRetention } from "../../../../model/backup/retention.ts";
 import {
@@ -15,6 +16,7 @@ import {
 import type { View } from "../../../../model/cluster/view.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
+import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
@@ -43,6 +45,7 @@ import {
   toBackupSummary,
 } from "./find-backups.ts";
 import { findTarget, selectTarget } from "./repositories.ts";
+import { listRestorePoints } from "./restore-points.ts";
 
 export function backupStatusRoutes(): readonly ClusterRoute[] {
   return [
@@ -142,7 +145,36 @@ export function findRun(view: View, key: string): BackupRun {
   });
 }
 
-async function listSnapshots(manager: ManagerBackend, { query, caller, signal }: Call): Promise<ApiResponse> {
+async function listSnapshots(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const { query } = call;
+  const key = query.get("service");
+  const includesPoints = parseLenientBoolean(query, "points") && !["target", "prune"].some((name) => query.has(name));
+  const list =
+    includesPoints && key !== null ? await listWithRestorePoints(manager, key, call) : await listTarget(manager, call);
+  return json(200, parseLenientBoolean(query, "warnings") || query.has("prune") ? list : list.Backups);
+}
+
+/** The restore points are listed even if the target cannot be read. */
+async function listWithRestorePoints(manager: ManagerBackend, key: string, call: Call): Promise<BackupList> {
+  const view = manager.view();
+  const service = listVisibleServices(view).find(({ id, spec }) => id === key || spec.Name === key);
+  const spec = service && getServingService(service).spec;
+  const points = await listRestorePoints(manager, spec?.Name ?? key, call);
+  const hasOnlyPoints = spec && getStandbyPolicy(spec) !== undefined && findBackupTarget(view, spec) === undefined;
+  const { Backups, Warnings } = hasOnlyPoints
+    ? { Backups: [], Warnings: [] }
+    : await listTarget(manager, call).catch((error: unknown) => {
+        if (points.backups.length === 0 || !(error instanceof SkeinError) || error.code === "BAD_REQUEST") throw error;
+        return { Backups: [], Warnings: error.code === "NOT_FOUND" ? [] : [getErrorMessage(error)] };
+      });
+  const all = [...Backups, ...points.backups.map((backup) => toBackupSummary(view, backup, points))];
+  return {
+    Backups: all.sort((left, right) => Date.parse(right.CreatedAt) - Date.parse(left.CreatedAt)),
+    Warnings: [...Warnings, ...points.warnings],
+  };
+}
+
+async function listTarget(manager: ManagerBackend, { query, caller, signal }: Call): Promise<BackupList> {
   const view = manager.view();
   const [key, targetName] = [query.get("service") ?? undefined, query.get("target") ?? undefined];
   const isCluster = parseLenientBoolean(query, "cluster");
@@ -165,13 +197,12 @@ async function listSnapshots(manager: ManagerBackend, { query, caller, signal }:
       : await listBackupsOf(manager, { key, targetName }, { caller, signal });
   if (listing.backups.length === 0) rejectMissingBackups(view, listing, key);
   const Backups = listing.backups.map((backup) => toBackupSummary(view, backup, listing));
-  if (!parseLenientBoolean(query, "warnings") && prune === null) return json(200, Backups);
   const Warnings = [
     describeUnreadNodes(view, listing) ?? describeMissingBackups(view, listing, key),
     describeRemovedServices(listing) ?? [],
   ].flat();
   const preview = prune !== null && { Expired: previewPrune(manager, listing, key, prune === "recent") };
-  return json(200, { Backups, ...preview, Warnings } satisfies BackupList);
+  return { Backups, ...preview, Warnings };
 }
 
 /** Returns the IDs of the backups that a prune would remove now. */

@@ -8,9 +8,11 @@ import {
   defaultRunTimeoutMs,
   getBackupPolicy,
 } from "../../../../model/labels/features/backups.ts";
+import { getNodeName } from "../../../../model/node/description.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import { hasReplicaStopped, isNodeLost } from "../../../operations/replica.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { findLastNode } from "../../../volume/slot-data.ts";
 import { getDowntimeError, getDowntimeLimit, isStoppedByRun } from "./hold.ts";
 import { findBusyUntil } from "./node-slots.ts";
 import { cancelledError, finishRun, listUnfinishedRuns, recordDelay } from "./runs.ts";
@@ -86,6 +88,10 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   }
   if (isNodeLost(draft, nodeId)) return end(draft, run, now, `node ${run.hostname} went down`);
   const replica = findReplica(draft, run);
+  // A backup of the standby copy runs on another node, and a failover must not wait for it.
+  const dataNodeId = run.kind === "backup" && replica !== undefined ? findLastNode(draft, replica) : undefined;
+  if (dataNodeId !== undefined && isNodeLost(draft, dataNodeId))
+    return end(draft, run, now, `node ${getNodeName(draft, dataNodeId)} went down`);
   const timeoutMs = getTimeoutMs(draft, run);
   // Fail the run if the clock was set back, because the run's deadlines would now be too far in the future.
   if (now < (run.heldAt ?? startedAt)) return end(draft, run, now, "the leader's clock was set back during the run");
@@ -123,6 +129,11 @@ function superviseInstall(draft: Draft, run: StartedRun, now: Instant): Instant 
 function findFatalError(draft: Draft, run: BackupRun): string | undefined {
   if (isObsolete(draft, run)) return cancelledError;
   if (isRestoreOrRecovery(run) && findReplica(draft, run) === undefined) return "the service was removed";
+  const { nodeId } = run.backup?.restorePoint ?? {};
+  if (nodeId !== undefined) {
+    const isNeeded = run.step !== "stopping" && isNodeLost(draft, nodeId);
+    return isNeeded ? `node ${getNodeName(draft, nodeId)}, which has the restore point, is down` : undefined;
+  }
   return draft.backupTarget(run.target) === undefined ? `backup target ${run.target} does not exist` : undefined;
 }
 

@@ -89,7 +89,7 @@ export function restoreService(
   const { id, target, backup, repository, slot, nodeId } = command;
   const service = getServingService(requireRow(draft, "service", id));
   const kind = command.kind === "restoreService" ? "restore" : "recover";
-  requireTarget(draft, target);
+  if (backup.restorePoint === undefined) requireTarget(draft, target);
   if (kind === "recover") rejectMemberRecovery(service);
   if (dumpsPrimary(service.spec)) {
     requireAdmission(draft, service, { kind, slot: primaryDumpSlot });

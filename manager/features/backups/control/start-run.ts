@@ -15,6 +15,7 @@ import { type BackupObstacle, findDataNode, findRunNode, planBackupJob, planInsp
 import { findLastBackup, getRepositoryExpectation } from "../known-repositories.ts";
 import { listBackupSlots, planLoadJob } from "../primary.ts";
 import { planRestoreJob } from "../restore-plan.ts";
+import { findBackupCopy } from "../standby-source.ts";
 import { findOperationObstacle } from "./hold.ts";
 import { assignJob, listUnfinishedRuns, type RunContext } from "./runs.ts";
 
@@ -133,6 +134,14 @@ export function startRun(
       isScheduled: run.isScheduled === true,
     });
     if ("obstacle" in job) return job;
+    const copy = findBackupCopy(draft, queued, { replica, from: nodeId, now });
+    if (copy !== undefined && "obstacle" in copy) return copy;
+    if (copy !== undefined && job.kind === "volumes") {
+      const onStandby = { ...run, nodeId: copy.to, hostname: getNodeName(draft, copy.to) };
+      const expects = getRepositoryExpectation(draft, onStandby);
+      assignJob(draft, onStandby, "store", { kind: "volumes", volumes: job.volumes, standbyId: copy.id, expects });
+      return undefined;
+    }
     assignJob(draft, run, policy.mode === "stop" ? "warmUp" : "store", {
       ...job,
       expects: getRepositoryExpectation(draft, run),

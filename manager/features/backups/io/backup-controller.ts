@@ -13,17 +13,16 @@ export function createBackupController(port: LeaderPort): Controller {
   return {
     name: "backups",
     watches: ({ table, id, row }) => {
-      if (table === "backupTarget") return true;
+      if (table === "backupTarget" || table === "backupRun") return true;
       if (!isInUse) return false;
       // An unfinished run may be waiting for any task, node or volume.
-      if (table === "backupRun" || table === "cluster" || port.view().has("backupRun", "state", "unfinished"))
-        return true;
+      if (table === "cluster" || port.view().has("backupRun", "state", "unfinished")) return true;
       if (table === "service") return hasBackupSettings(row?.spec.Labels ?? {}) || hasData(port.view(), id);
       // A service's first file starts its default backups.
       return (table === "replica" || table === "volume") && findDefaultTarget(port.view()) !== undefined;
     },
     plan: planLazily(
-      (view) => [...view.backupTargets(), ...view.all("backupSchedule")].length > 0,
+      (view) => [...view.backupTargets(), ...view.all("backupSchedule"), ...view.unfinishedBackupRuns()].length > 0,
       async () => {
         isInUse = true;
         const { planBackups } = await import("./backup-jobs.ts");

@@ -114,6 +114,8 @@ export class StepPoller implements Job {
   }
 
   #getAccess(): RepositoryAccess {
+    const { backup, repository: path } = this.#run;
+    if (backup?.restorePoint !== undefined) return { targetUrl: "", path, password: "", credentials: {} };
     return getRepositoryAccess(this.#getTarget(), this.#run.repository);
   }
 }

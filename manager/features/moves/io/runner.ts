@@ -12,8 +12,6 @@ import { getServingService } from "../../../../model/release/hold.ts";
 import { getStopGraceMs } from "../../../../model/service/data-priority.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getOldCopy } from "../../../../model/volume/copy-state.ts";
-import { isDatabaseDirectory } from "../../../../model/volume/database.ts";
-import { detectLostFiles } from "../../../../model/volume/emptied-volumes.ts";
 import type { MoveStep } from "../../../../model/volume/move.ts";
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";
 import { listCompleteStandbys } from "../../../../model/volume/standby.ts";
@@ -22,7 +20,6 @@ import type { LeaderPort } from "../../../io/controller/controller.ts";
 import { isInterruption, longOperationMs, runQuery, withDeadline } from "../../../io/controller/node-operations.ts";
 import { buildImageTask } from "../../../io/volumes/image-task.ts";
 import { checkSource } from "../../../io/volumes/source-check.ts";
-import { listVolumes } from "../../../operations/replica.ts";
 import {
   describeEmptiedVolume,
   findMoveProblem,
@@ -170,13 +167,6 @@ export class MoveRunner {
     const { problem } = await checkSource(this.#port, this.#move, this.#signal);
     if (problem !== undefined) throw new Error(problem);
     const source = recent ?? parseSourceReport(await this.#run(from, { kind: "inspect" }));
-    const service = getServingService(this.#service);
-    const mounts = listVolumes(this.#port.view(), { service, slot }, from);
-    const isDatabasePath = (Target: string) => isDatabaseDirectory(service.spec, { Target });
-    const inspected = { mounts, isDatabasePath, names: volumes, volumes: source.volumes };
-    const event = detectLostFiles(standby, inspected, this.#port.clock.now());
-    if (event !== undefined)
-      await this.#port.submit({ kind: "noteStandby", standbyId: standby.id, event }, this.#signal);
     const emptyNames = volumes.filter((_, index) => source.volumes[index]?.isEmpty === true);
     const lost = emptyNames.find((name) => standby.filledVolumes?.includes(name));
     if (lost !== undefined && emptyNames.length === volumes.length)

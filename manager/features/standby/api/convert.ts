@@ -12,15 +12,15 @@ import { findServiceProblem, findSourceProblem, findTargetProblem } from "../../
 import { findSharingProblem } from "../../../volume/sharing-services.ts";
 import { findStartProblem } from "../failover.ts";
 import { describeLostWrites } from "../lost-writes.ts";
+import { describeOmittedData } from "../omitted-data.ts";
 import { type FailoverPlan, getNodeName, isSourceLost, listSelectableCopies, type Source } from "../replica.ts";
 import { findLag, getRefreshDelayMs, getUsualDurationMs } from "../schedule.ts";
 import { listReplicaStates, type ReplicaState } from "../status.ts";
-import { describeOmittedData } from "../wiped-volumes.ts";
 
 export function describeStandbys(view: View, service: Service, now: Instant): readonly StandbyStatus[] {
   return listReplicaStates(view, service).map((state) => {
     const obstacle = state.copy && findFailoverObstacle(view, service, state.source, state.copy);
-    const omitted = state.copy && describeOmittedData(view, service, { source: state.source, standby: state.copy });
+    const omitted = state.copy && describeOmittedData(view, state.source);
     return { ...convertState(view, service, { ...state, obstacle }, now), ...(omitted && { OmittedData: omitted }) };
   });
 }
@@ -77,6 +77,7 @@ function convertState(view: View, service: Service, state: DescribedState, now: 
     ...(error !== undefined && { Error: error }),
     ...(obstacle !== undefined && { Obstacle: obstacle }),
     ...(kept.length > 0 && { KeptCopies: kept }),
+    ...(active?.historyError !== undefined && { RestorePointError: active.historyError }),
     ...(lostWrites !== undefined && { LostWrites: lostWrites }),
   };
 }
@@ -109,10 +110,9 @@ function listKeptCopies(view: View, service: Service, source: Source): NonNullab
     .filter(
       (standby) => (isKeptForUser(standby) && !isOffered(standby)) || (standby.from !== source.from && isLost(standby)),
     )
-    .map(({ id, to, capturedAt, emptiedVolumes, shrunkVolumes }) => ({
+    .map(({ id, to, capturedAt }) => ({
       Hostname: getNodeName(view, to),
       Volume: getStorageName(id),
       CapturedAt: formatRfc3339(capturedAt),
-      ...(emptiedVolumes && emptiedVolumes.length !== shrunkVolumes?.length && { EmptiedVolumes: emptiedVolumes }),
     }));
 }

@@ -2,21 +2,24 @@ import { type Instant, never } from "../../../../base/clock.ts";
 import { getMinimum } from "../../../../base/collections.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
+import type { View } from "../../../../model/cluster/view.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { parseInstallReport } from "../../../../model/parse/standby-message.ts";
 import { getOldCopy, getReservation, getStandbyState } from "../../../../model/volume/copy-state.ts";
-import { findService, isComplete } from "../../../../model/volume/standby.ts";
+import { findService, isComplete, isKeptForUser, type Standby } from "../../../../model/volume/standby.ts";
 import { type FailoverSwitch, findSwitch, isFailoverInPlace } from "../../../../model/volume/switch.ts";
 import type { Job, LeaderPort, Plan, PlanContext } from "../../../io/controller/controller.ts";
 import { isInterruption } from "../../../io/controller/node-operations.ts";
 import { listOldCopiesToKeep } from "../../../volume/move-checks.ts";
 import { type EndFailover, findFailoverProblem, findRunningFailover, isStopping } from "../failover.ts";
+import { planHistory } from "../history.ts";
 import { listStandbyChanges } from "../placement.ts";
 import { getRefreshDelayMs, hasFailedToCopy, maxRetryMs } from "../schedule.ts";
 import { getQuietUntil } from "../status.ts";
 import { listCopyChecks, listSourceChecks } from "./copy-checks.ts";
+import { listExpiryJobs } from "./history-expiry.ts";
 import { isConnected, runStep, whileAllowed } from "./port.ts";
 import { findRefreshObstacle, type PlacedStandby, Refresh } from "./refresh.ts";
 
@@ -28,7 +31,7 @@ const stopPollMs = 250;
 /** Lists the jobs for all standbys. A standby has one job at a time, except that a failover does not wait for it. */
 export function planStandbyJobs(port: LeaderPort, context: PlanContext): Plan {
   const { view, now } = context;
-  const jobs = [...listCopyChecks(port, view), ...listSourceChecks(port, view)];
+  const jobs = [...listCopyChecks(port, view), ...listSourceChecks(port, view), ...listExpiryJobs(port, view)];
   const wakeTimes: Instant[] = [];
   for (const row of view.standbys()) {
     if (row.to === undefined) continue;
@@ -89,9 +92,19 @@ function planStandby(
   if (policy === undefined || !isConnected(port, from) || !isConnected(port, to)) return never;
   // A last attempt in the future means that the clock was set back.
   const dueAt = attemptedAt === undefined || attemptedAt > now ? now : attemptedAt + getRefreshDelayMs(policy, standby);
-  if (dueAt > now) return dueAt;
+  if (dueAt > now && !isAwaitedByBackup(view, standby, now)) return dueAt;
   if (findRefreshObstacle(view, standby) !== undefined) return never;
   return { key, run: () => new Refresh(port, standby, policy).run() };
+}
+
+/** A backup of the copy needs a refresh that has started since the backup began to wait. */
+function isAwaitedByBackup(view: View, { serviceId, slot, attemptedAt = 0, error }: Standby, now: Instant): boolean {
+  if (error !== undefined) return false;
+  return [...view.unfinishedBackupRuns()].some((run) => {
+    const { kind, state, service, blockedSince = 0 } = run;
+    const isQueued = kind === "backup" && state === "queued" && service?.id === serviceId && run.slot === slot;
+    return isQueued && attemptedAt < blockedSince && blockedSince <= now;
+  });
 }
 
 /** Rejects if the connection to the node is interrupted. The runtime then runs the job again. */
@@ -133,6 +146,9 @@ async function revert(port: LeaderPort, standby: PlacedStandby): Promise<void> {
 }
 
 async function remove(port: LeaderPort, standby: PlacedStandby, nodeId: NodeId): Promise<void> {
-  await runStep(port, standby, { nodeId, step: { kind: "remove" } }, port.signal);
+  // A kept copy is removed only because it has expired, or because a user has given it up.
+  const isReplaced = nodeId === standby.to && !isKeptForUser(standby);
+  const history = isReplaced ? planHistory(port.view(), standby, port.clock.now()) : undefined;
+  await runStep(port, standby, { nodeId, step: { kind: "remove", ...(history && { history }) } }, port.signal);
   await port.submit({ kind: "noteStandby", standbyId: standby.id, event: { kind: "removed", nodeId } }, port.signal);
 }

@@ -8,24 +8,29 @@ import { pullLabel } from "../../../../model/labels/service.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { outsideDataQuery } from "../../../../model/parse/node-queries.ts";
-import { parseCaptureId, parseCaptureReport, parseStageReport } from "../../../../model/parse/standby-message.ts";
+import {
+  parseCaptureId,
+  parseCaptureReport,
+  parsePublishReport,
+  parseStageReport,
+} from "../../../../model/parse/standby-message.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { getStandbyState } from "../../../../model/volume/copy-state.ts";
-import { isDatabaseDirectory } from "../../../../model/volume/database.ts";
-import {
-  detectLostFiles,
-  isRuntimeDirectory,
-  listProtectedVolumes,
-  recordOrigins,
-} from "../../../../model/volume/emptied-volumes.ts";
 import {
   findService,
+  isKeptForUser,
   listCompleteStandbys,
   type PauseOverrun,
   type Standby,
 } from "../../../../model/volume/standby.ts";
-import { expiredPauseText, type StageReport, type StandbyStep } from "../../../../model/volume/standby-protocol.ts";
+import {
+  expiredPauseText,
+  type PublishHistory,
+  type StageReport,
+  type StandbyStep,
+} from "../../../../model/volume/standby-protocol.ts";
+import { isRuntimeDirectory } from "../../../../model/volume/transient-path.ts";
 import { type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { isInterruption, runQuery } from "../../../io/controller/node-operations.ts";
 import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
@@ -37,7 +42,8 @@ import { findPlacementProblem } from "../../../plan/explain.ts";
 import { findSourceProblem } from "../../../volume/move-checks.ts";
 import { isReader } from "../../../volume/sidecars.ts";
 import type { RefreshResult } from "../../../volume/standby-transitions.ts";
-import { findEmptySourceProblem } from "../empty-source.ts";
+import { findEmptySourceProblem, listEssentialVolumes } from "../empty-source.ts";
+import { planHistory } from "../history.ts";
 import { getNodeName } from "../replica.ts";
 import { countFailedPause, describeOverrun, getScheduleState, predictOverrun } from "../schedule.ts";
 import { updateFromTarget } from "./copy-checks.ts";
@@ -123,14 +129,9 @@ export class Refresh {
     const stagedAt = clock.now();
     const { maxPauseMs } = this.#policy;
     const isLive = this.#policy.mode === "live";
-    const previous = this.#findPreviousCopy();
-    const watchedPaths = this.#standby.volumes.map(
-      (name) => previous?.largeEntries?.[previous.volumes.indexOf(name)]?.map(({ path }) => path) ?? [],
-    );
+    const watchedPaths = [] as const;
     const source = parseStageReport(await run(from, { kind: "stage", serviceId, maxPauseMs, isLive, watchedPaths }));
     const filledVolumes = this.#standby.volumes.filter((_, index) => source.volumes[index]?.isEmpty === false);
-    // The copy is set aside first, because the next refresh may find new files in an emptied volume.
-    const protectedNames = await this.#protectFiles(source, signal);
     this.#rejectEmptySource(filledVolumes);
     const confirmation = { kind: "confirm", captureId: source.unchangedSince, capturedAt: stagedAt } as const;
     if (source.unchangedSince !== "" && (await run(to, confirmation)) === true) {
@@ -145,28 +146,54 @@ export class Refresh {
     // A target that protects its files from an empty source must not be replaced for that.
     const baseId = await (mayBeEmpty ? open() : this.#blameTarget(open));
     const capturedAt = clock.now();
-    const {
-      pausedMs,
-      error,
-      volumes: captured,
-    } = parseCaptureReport(
+    const { pausedMs, error, writers } = parseCaptureReport(
       await run(from, { kind: "capture", serviceId, captureId, maxPauseMs, isLive, watchedPaths }),
     );
     this.#result = { ...this.#result, pausedMs: Math.min(pausedMs, 2 * maxPauseMs) };
     if (error.includes(expiredPauseText)) this.#failWithOverrun(countFailedPause(this.#policy, this.#standby));
     if (error !== "") throw new Error(`node ${getNodeName(this.#port.view(), from)}: ${error}`);
-    // The database may have started over since `stage`, and the next refresh would then keep the wrong copy.
-    const volumes = source.volumes.map((volume, index) => ({ ...volume, ...captured?.[index] }));
-    await this.#protectFiles({ ...source, volumes }, signal);
     const lastingNames = this.#listLastingVolumes().filter((name) => filledVolumes.includes(name));
     const refreshCounts = counts
       .filter(({ name }) => lastingNames.includes(name))
       .map((count) => ({ ...count, number: count.number + 1, at: capturedAt }));
     await run(from, { kind: "send", to, captureId, baseId, refreshCounts });
     this.#requireSource();
-    await run(to, { kind: "publish", captureId, capturedAt, protectedNames, refreshCounts });
-    const origins = recordOrigins(this.#standby.volumes.map((_, index) => source.volumes[index]));
-    this.#result = { ...this.#result, capturedAt, filledVolumes, ...origins, refreshCounts };
+    const protectedNames = listEssentialVolumes(this.#port.view(), this.#service, this.#standby, filledVolumes).filter(
+      (name) => filledVolumes.includes(name),
+    );
+    const history = this.#planHistory(writers);
+    const { historyError, isRefused } = parsePublishReport(
+      await run(to, {
+        kind: "publish",
+        captureId,
+        capturedAt,
+        protectedNames,
+        refreshCounts,
+        ...(history && { history }),
+      }),
+    );
+    if (isRefused === true) {
+      const event = { kind: "keep-deleted" } as const;
+      await this.#port.submit({ kind: "noteStandby", standbyId: this.#standby.id, event }, signal);
+      throw new Error("the standby is retired");
+    }
+    const failure =
+      historyError && `${getNodeName(this.#port.view(), to)} failed to store a restore point: ${historyError}`;
+    this.#result = {
+      ...this.#result,
+      capturedAt,
+      filledVolumes,
+      refreshCounts,
+      historyError: sanitizeText(failure ?? ""),
+    };
+  }
+
+  #planHistory(writers: string | undefined): PublishHistory | undefined {
+    const [view, { serviceId, slot, emptyVolume }] = [this.#port.view(), this.#standby];
+    const request = planHistory(view, this.#standby, this.#port.clock.now());
+    // A kept copy is not deduplicated, so a second one could fill the disk.
+    const mayRefuse = !listCompleteStandbys(view, serviceId, slot).some(isKeptForUser);
+    return request && { ...request, ...(writers && { writers }), wasEmpty: emptyVolume !== undefined, mayRefuse };
   }
 
   #rejectFutilePause({ expectedPauseMs }: StageReport): void {
@@ -186,36 +213,10 @@ export class Refresh {
   }
 
   #rejectEmptySource(filledVolumes: readonly string[]): void {
-    const { volumes, emptyAt = {} } = this.#standby;
-    const lasting = this.#listLastingVolumes();
-    // After a wipe, a copy with nothing but sockets must not become the default for a failover.
-    const names = lasting.some((name) => Object.hasOwn(emptyAt, name)) ? lasting : volumes;
-    if (names.some((name) => filledVolumes.includes(name))) return;
-    const problem = findEmptySourceProblem(this.#port.view(), this.#service, this.#standby, names);
-    if (problem !== undefined) throw new Error(problem);
-  }
-
-  /** Returns the volumes that must have files in the next copy. If one is empty, a successor takes over the refreshes. */
-  async #protectFiles(source: StageReport, signal: AbortSignal): Promise<readonly string[]> {
-    const { id, slot, from, volumes: names } = this.#standby;
-    const service = getServingService(this.#service);
-    const mounts = listVolumes(this.#port.view(), { service, slot }, from);
-    const protectedNames = listProtectedVolumes(this.#standby, mounts, this.#port.clock.now());
-    const previous = this.#findPreviousCopy();
-    const isDatabasePath = (Target: string) => isDatabaseDirectory(service.spec, { Target });
-    const inspected = { mounts, isDatabasePath, names, volumes: source.volumes };
-    const event = previous && detectLostFiles(previous, inspected, this.#port.clock.now());
-    if (previous === undefined || event === undefined) return protectedNames;
-    await this.#port.submit({ kind: "noteStandby", standbyId: previous.id, event }, signal);
-    if (previous.id !== id) return protectedNames;
-    throw new Error("the standby is retired");
-  }
-
-  /** A standby's first copy replaces the copy of its predecessor, which may be on another node. */
-  #findPreviousCopy(): Standby | undefined {
-    const { serviceId, slot, from, capturedAt } = this.#standby;
-    if (capturedAt !== undefined) return this.#standby;
-    return listCompleteStandbys(this.#port.view(), serviceId, slot).find((copy) => copy.from === from);
+    const problem = findEmptySourceProblem(this.#port.view(), this.#service, this.#standby, filledVolumes);
+    if (problem === undefined) return;
+    this.#result = { ...this.#result, ...problem };
+    throw new Error(problem.error);
   }
 
   /** The first copy takes over a predecessor's spare generation, which saves both disk space and most of the transfer. */

@@ -9,7 +9,12 @@ export function createStandbyController(port: LeaderPort): Controller {
     watches: ({ table, id }) =>
       table === "standby" ||
       ((table === "node" || table === "volumeReport") && hasStandbyFiles(port.view(), asId(id))) ||
-      ((table === "service" || table === "replica" || table === "node" || table === "volume") && isInUse(port.view())),
+      ((table === "service" ||
+        table === "replica" ||
+        table === "node" ||
+        table === "volume" ||
+        table === "backupRun") &&
+        isInUse(port.view())),
     plan: planLazily(isNeeded, async () => {
       const { planStandbyJobs } = await import("./planner.ts");
       return (context) => planStandbyJobs(port, context);
@@ -26,5 +31,6 @@ function isNeeded(view: IndexedView): boolean {
 }
 
 function hasStandbyFiles(view: IndexedView, id: NodeId): boolean {
-  return view.volumeReport(id)?.standbyIds !== undefined;
+  const { standbyIds, historyVolumes } = view.volumeReport(id) ?? {};
+  return (standbyIds ?? historyVolumes) !== undefined;
 }

@@ -22,7 +22,9 @@ export function createCluster() {
     );
   const refresh = (result: object = { capturedAt: cluster.leader.now }): void => {
     const event = { kind: "refreshed", attemptedAt: 0, pausedMs: 0, targetFailures: 0, ...result } as const;
-    cluster.run({ kind: "noteStandby", standbyId: active().id, event });
+    const { id, from, to } = active();
+    if (to !== undefined) cluster.node(to).standbyCopies.set(id, new Map(cluster.node(from).volumes));
+    cluster.run({ kind: "noteStandby", standbyId: id, event });
     plan();
   };
   const copies = () => rows().flatMap(({ to, capturedAt }) => (capturedAt === undefined ? [] : [to]));

@@ -227,7 +227,8 @@ async function checkRequirements(targetUrl: string, env: Readonly<Record<string,
   const minorVersion = await requireRestic(env);
   const kind = getTargetKind(targetUrl);
   if (kind === "sftp") await readVersion(["ssh", "-V"], '"openssh-client" or "openssh-clients"', env);
-  if (kind === "directory") await checkDirectory(targetUrl);
+  // Skein uses the REST backend only for the restore points of another node.
+  if (kind === "directory" && !targetUrl.startsWith("rest:")) await checkDirectory(targetUrl);
   return minorVersion;
 }
 

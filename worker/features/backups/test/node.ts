@@ -127,6 +127,8 @@ export class BackupNode {
 
   #createRunner(): BackupRunner {
     return new BackupRunner({
+      readStandbyCopy: () => Promise.reject(new Error("the node has no standby copies")),
+      withHistory: () => Promise.reject(new Error("the node has no restore points")),
       engine: this.engine,
       installer: this.installer,
       pauseQueue: this.pauseQueue,

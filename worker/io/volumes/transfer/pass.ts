@@ -78,21 +78,18 @@ export interface ChangeOptions {
   /** Only files that changed before this time are included in `versions`. See `settleVolume`. */
   readonly settledBefore: Instant;
   readonly signal: AbortSignal;
-  /** Called for every entry, changed or not. */
-  readonly onListed?: ((entry: ListedEntry) => void) | undefined;
 }
 
 /** Lists the directory, and calls `onChange` for each entry whose version is not in `copiedVersions`. */
 export async function compareVersions(
   directory: VolumeDirectory,
   copiedVersions: VersionSet | undefined,
-  { isLive, settledBefore, signal, onListed }: ChangeOptions,
+  { isLive, settledBefore, signal }: ChangeOptions,
   onChange: (entry: ListedEntry, isSettled: boolean) => void,
 ): Promise<Comparison> {
   const [versions, unchangedVersions] = [new VersionSet(), new VersionSet()];
   let [bytes, holeBytes, hasHardLinks, hasHugeFile] = [0, 0, false, false];
   const onEntry = (entry: ListedEntry): void => {
-    onListed?.(entry);
     hasHardLinks ||= entry.hasHardLinks;
     const version = hashVersion(entry.version);
     const isSettled = entry.changedAtMs < settledBefore && versions.size < maxTrackedFiles;
