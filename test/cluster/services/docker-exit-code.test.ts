@@ -20,6 +20,8 @@ test("docker fails after the default rollback, and succeeds with the next update
   await run("create -d --no-resolve-image --name web busybox:latest");
   const update = (flags: string) => run(`update -q --no-resolve-image --update-monitor 1s ${flags} web`);
   await update("--rollback-monitor 1ms");
+  // Most deploys leave a service unchanged, and the rollback returns to that spec.
+  await update("--image busybox:latest");
   await expect(update("--image missing:2")).rejects.toMatchObject({
     code: 1,
     stderr: expect.stringMatching(/service update paused: .*rolled back/),
