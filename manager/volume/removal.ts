@@ -43,13 +43,15 @@ function findRemovalProblem(view: View, copy: Volume, force: boolean): string | 
     return "a move in progress may return to it: retry when the move has ended";
   if (force || copy.content === "empty") return undefined;
   const isUsable = (other: Volume): boolean =>
-    getAvailability(view, other) === "available" && (other.state.kind === "current" || isChosenCopy(other));
+    getAvailability(view, other) === "available" &&
+    other.content !== "empty" &&
+    (other.state.kind === "current" || isChosenCopy(other));
   // The leftover of a move may be a copy of any volume.
   const relatives =
     staging !== undefined && original === undefined ? view.volumes() : view.volumesNamed(original ?? name);
   const lost = [...relatives].find((other) => mayHoldLocalData(other) && !isUsable(other));
   return (
     lost &&
-    `it may be the last usable copy, because the current copy on ${lost.hostname} is unavailable: recover the data first, or add --force`
+    `it may be the last usable copy, because the current copy on ${lost.hostname} is ${getAvailability(view, lost) === "available" && lost.content === "empty" ? "empty" : "unavailable"}: recover the data first, or add --force`
   );
 }

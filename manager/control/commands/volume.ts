@@ -2,7 +2,7 @@ import { respondWithWarningList } from "../../api/command-route.ts";
 import { parseForgetVolume, parseUseVolume } from "../../api/routes/skein/cluster-volume.ts";
 import { describeTargetNode } from "../audit/describe.ts";
 import { passGate } from "../gate/gate.ts";
-import { listForgottenData } from "../gate/removals.ts";
+import { listForgottenData, listRewoundData } from "../gate/removals.ts";
 import { recordHostPaths } from "../host-paths.ts";
 import { forgetVolume, reportVolumes, useVolume } from "../volume.ts";
 import type { CoreCommandTable } from "./definition.ts";
@@ -20,7 +20,11 @@ export const volumeCommands = {
     ],
     access: "admin",
     audit: { table: "volume", action: "volume use", getDetails: describeTargetNode },
-    apply: useVolume,
+    apply: (draft, command, context) => {
+      const result = useVolume(draft, command, context);
+      passGate(listRewoundData(draft.base, draft, command.name, command.nodeId), { command, holder: "none" });
+      return result;
+    },
   },
   forgetVolume: {
     routes: [

@@ -3,10 +3,10 @@ import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import { isPreviewService } from "../../../model/stack/preview.ts";
-import { isDeletedCopy, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
+import { getOldCopy, isDeletedCopy, mayHoldLocalData, servesTasks } from "../../../model/volume/copy-state.ts";
 import { listStandbyCopies } from "../../../model/volume/standby.ts";
 import type { IndexedView } from "../../store/reads.ts";
-import { createUserLookup, followsVolumes } from "../../volume/copies.ts";
+import { createUserLookup, followsVolumes, getAvailability } from "../../volume/copies.ts";
 import { describeStandbyOf } from "../../volume/recovery.ts";
 
 /* Lists the losses of the commands that give up stored data without changing a service. */
@@ -39,6 +39,29 @@ export function listForgottenData(view: IndexedView, name: string, nodeId: NodeI
   const effect = copies.length === 1 ? "the next task starts with an empty volume" : "tasks use the other copies";
   const Message = `the data of volume ${name} on ${copy.hostname} is abandoned, and ${effect}${standby === undefined ? "" : `, although ${standby} instead`}`;
   return [{ Kind: "data", Name: toLossName("data", name), Message }];
+}
+
+/**
+ * Lists the current data that `volume use` abandons for the copy that this data has replaced. If the current data is
+ * unavailable, or a move has failed, the old copy is the emergency fix.
+ */
+export function listRewoundData(
+  before: IndexedView,
+  after: IndexedView,
+  name: string,
+  nodeId: NodeId,
+): readonly Loss[] {
+  const copies = [...before.volumesNamed(name)];
+  const chosen = copies.find((copy) => copy.nodeId === nodeId);
+  const why = getOldCopy(chosen)?.why;
+  if (chosen === undefined || (why !== "moved" && why !== "replaced")) return [];
+  return copies
+    .filter((copy) => hasData(copy) && servesTasks(copy) && getAvailability(before, copy) === "available")
+    .filter(({ id }) => after.volume(id)?.state.kind === "abandoned")
+    .map(({ hostname }) => {
+      const Message = `volume ${name} switches from its current data on ${hostname} to the old copy on ${chosen.hostname}, which lacks all later writes: to keep them, run "skein service move" instead`;
+      return { Kind: "data", Name: toLossName("data", name), Message };
+    });
 }
 
 /** `volumes` is empty for a dump that is loaded into a running database. */

@@ -117,6 +117,23 @@ test("removes an abandoned copy together with its exited containers", async () =
   expect((await cli("audit")).stdout).toMatch(/volume rm db_data .*node w1/);
 });
 
+test("switches from available data to its old copy only with --yes", async () => {
+  await world.createService("rewound");
+  expect(await world.move("rewound", "w2")).toMatchObject({ State: "completed" });
+  await cli("service stop rewound");
+  expect(await cli("volume use rewound_data --node w1")).toMatchObject(failure("lacks all later writes"));
+  expect((await world.copies("rewound_data"))["w2"]?.State).toBe("current");
+  expect(await cli("volume use --yes rewound_data --node w1")).toMatchObject({ exitCode: 0 });
+});
+
+test("removes the only copy with data only with --force", async () => {
+  await world.createService("emptied");
+  await cli("service stop emptied");
+  expect(await cli("volume use emptied_data --node w2 --empty")).toMatchObject({ exitCode: 0 });
+  expect(await cli("volume rm emptied_data --node w1")).toMatchObject(failure("the current copy on w2 is empty"));
+  expect(await cli("volume rm emptied_data --node w1 --force")).toMatchObject({ exitCode: 0 });
+});
+
 test("reverts all volumes of a restore, also after an interruption, and keeps the replaced files", async () => {
   for (const name of ["db_data", "wal", "db_data.before-2", "wal.before-2"]) {
     await addCopy(name);
