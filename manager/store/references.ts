@@ -54,6 +54,10 @@ function requireSecretsAndConfigs(view: IndexedView, spec: ServiceSpec): void {
   const { Secrets = [], Configs = [] } = spec.TaskTemplate.ContainerSpec;
   const secrets = Secrets.filter(({ SecretID, SecretName }) => !hasName(view.get("secret", SecretID), SecretName));
   const configs = Configs.filter(({ ConfigID, ConfigName }) => !hasName(view.get("config", ConfigID), ConfigName));
+  // Only a rollback can still have the ID of a removed secret. An admin must decide whether that secret is safe to use.
+  const removed = secrets.find(({ SecretID }) => view.get("removedSecret", SecretID) !== undefined);
+  if (removed !== undefined)
+    throw invalid(`secret not found: ${removed.SecretName}: first run "skein secret restore ${removed.SecretID}"`);
   rejectMissing(
     "secret",
     secrets.map(({ SecretName }) => SecretName),

@@ -8,7 +8,12 @@ import { isStopped, withStoppedLabel } from "../../model/labels/stopped.ts";
 import { isHeld, isReplica, withTaskFieldsFrom } from "../../model/release/hold.ts";
 import { producesSameTasks } from "../../model/service/canonical-spec.ts";
 import { getStableAt } from "../../model/service/crash-loop.ts";
-import { describeKeptSettings, type KeptSetting, keepSettings } from "../../model/service/kept-settings.ts";
+import {
+  describeKeptSettings,
+  type KeptResult,
+  type KeptSetting,
+  keepSettings,
+} from "../../model/service/kept-settings.ts";
 import { listRevisions } from "../../model/service/revision.ts";
 import type { ConfiguredService } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
@@ -37,7 +42,8 @@ export function resolveServiceRollback(
   const moved = listMovedClaims(view, target.spec, service);
   const own = moved.length === 0 ? target.spec : { ...target.spec, Labels: omitClaims(target.spec.Labels, moved) };
   const sharers = listHostSharers(view, service);
-  const result = keepSettings(view, own, {
+  const attached = keepNetworks(view, own, requested);
+  const result = keepSettings(view, attached.spec, {
     requested,
     data: findDataSpec(view, service, now),
     working: [isUpdateUnfinished(service) ? previousSpec : requested],
@@ -47,8 +53,9 @@ export function resolveServiceRollback(
   const [exposed] = listExposedRoutes(result.spec.Labels, requested.Labels, sharers);
   const kept: readonly KeptSetting[] =
     exposed === undefined
-      ? result.kept
+      ? [...attached.kept, ...result.kept]
       : [
+          ...attached.kept,
           ...result.kept,
           { kind: "access", text: `its routes, because they protect ${exposed.hosts[0]}${exposed.source.route.path}` },
         ];
@@ -61,6 +68,26 @@ export function resolveServiceRollback(
   const version =
     spec.TaskTemplate === target.spec.TaskTemplate ? { ...target, spec } : findVersion(view, service, spec);
   return { ...version, kept, notices };
+}
+
+/** The services of a removed network have moved elsewhere, so the current networks replace it. A stack rollback creates it again instead. */
+function keepNetworks(view: IndexedView, target: ServiceSpec, current: ServiceSpec): KeptResult {
+  const { Networks: older = [] } = target.TaskTemplate;
+  const remaining = older.filter(({ Target }) => {
+    const network = view.get("network", Target);
+    return network !== undefined && network.removedAt === undefined;
+  });
+  if (remaining.length === older.length) return { spec: target, kept: [] };
+  const added = (current.TaskTemplate.Networks ?? []).filter(
+    ({ Target }) => !remaining.some((each) => each.Target === Target),
+  );
+  return {
+    spec: {
+      ...omit(target, ["Networks"]),
+      TaskTemplate: { ...target.TaskTemplate, Networks: [...remaining, ...added] },
+    },
+    kept: [{ kind: "network", text: "its current networks, because a network of the older version was removed" }],
+  };
 }
 
 function withRoutesFrom({ Labels }: ServiceSpec, spec: ServiceSpec): ServiceSpec {

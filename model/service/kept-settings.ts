@@ -41,7 +41,7 @@ export interface CurrentState {
 }
 
 export interface KeptSetting {
-  readonly kind: "image" | "volume" | "members" | "secret" | "access" | "backups";
+  readonly kind: "image" | "volume" | "members" | "secret" | "config" | "network" | "access" | "backups";
   /** Continues the sentence "service NAME keeps". */
   readonly text: string;
 }
@@ -54,11 +54,16 @@ export interface KeptResult {
 type Rule = (target: ServiceSpec) => KeptResult;
 
 /** Returns the spec that a rollback to `target` writes. The result is `target` itself if nothing is kept. */
-export function keepSettings(view: Pick<View, "secrets">, target: ServiceSpec, current: CurrentState): KeptResult {
+export function keepSettings(
+  view: Pick<View, "secrets" | "configs">,
+  target: ServiceSpec,
+  current: CurrentState,
+): KeptResult {
   const { requested, data } = current;
   const rules: readonly Rule[] = [
     (spec) => (data === undefined ? keepNothing(spec) : keepData(spec, data, current)),
     (spec) => keepSecrets(view, spec, current),
+    (spec) => keepConfigs(view, spec, requested),
     (spec) => keepAccess(spec, requested.Labels, current.sharers),
     (spec) => keepPublishAddresses(spec, requested),
     (spec) => keepBackups(spec, requested),
@@ -194,6 +199,22 @@ function keepSecrets(
     },
     kept: [...names].map((name) => ({ kind: "secret", text: `the newer secret ${name}` })),
   };
+}
+
+/** Docker's way to change a config ends with the removal of the old config, which must not block a rollback. */
+function keepConfigs(view: Pick<View, "configs">, target: ServiceSpec, current: ServiceSpec): KeptResult {
+  const { Configs: older = [] } = target.TaskTemplate.ContainerSpec;
+  if (older.length === 0) return keepNothing(target);
+  const existing = new Set([...view.configs()].map(({ spec }) => spec.Name));
+  const kept: KeptSetting[] = [];
+  const Configs = older.map((reference) => {
+    const { ConfigName, File } = reference;
+    const successor = current.TaskTemplate.ContainerSpec.Configs?.find((each) => each.File?.Name === File?.Name);
+    if (existing.has(ConfigName) || successor === undefined || !existing.has(successor.ConfigName)) return reference;
+    kept.push({ kind: "config", text: `the config ${successor.ConfigName}, because ${ConfigName} was removed` });
+    return successor;
+  });
+  return kept.length === 0 ? keepNothing(target) : { spec: withContainer(target, { Configs }), kept };
 }
 
 /** Gives the target's routes the restrictions that `current` has for the same URLs. */

@@ -136,7 +136,7 @@ function checkFiles(draft: Draft, spec: ServiceSpec, recorded: ServiceSpec, { re
     const row = findReferencedSecretOrConfig(draft, use);
     if (row === undefined)
       throw precondition(
-        `service ${spec.Name}: ${kind} ${name} of revision ${revision.number} was removed: create a ${kind} with this name, or choose another revision`,
+        `service ${spec.Name}: ${kind} ${name} of revision ${revision.number} was removed: ${kind === "secret" ? 'run "skein secret restore", ' : ""}create a ${kind} with this name, or choose another revision`,
       );
     const isReplaced = id === undefined ? row.meta.createdAt > revision.createdAt : row.id !== id;
     return isReplaced && names.has(name)
