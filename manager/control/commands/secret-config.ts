@@ -4,6 +4,7 @@ import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../../model/parse/secret-spec.ts";
 import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
 import { type ApiResponse, type Call, json } from "../../api/call.ts";
@@ -88,10 +89,11 @@ function defineRemove<Id extends SecretId | ConfigId>(
     ],
     access: ({ id }, caller, { visible }) => requireOwn(caller, visible, table, id),
     audit: { table, action: `${table} rm` },
-    apply: (draft, { id }, { now, execute }) => {
+    apply: (draft, { id }, { now }) => {
       const secret = table === "secret" ? draft.get(table, id) : undefined;
-      // Nobody can read a secret back, and `docker stack rm` cannot ask. Compound commands remove only obsolete secrets.
-      if (secret !== undefined && execute === undefined) draft.put("removedSecret", { ...secret, meta: newMeta(now) });
+      // A secret cannot be read back, and neither `docker stack rm` nor a deploy asks before it removes a secret.
+      if (secret !== undefined && draft.stack(secret.spec.Labels[stackLabel] ?? "")?.preview === undefined)
+        draft.put("removedSecret", { ...secret, meta: newMeta(now) });
       return removeSecretOrConfig(draft, table, id);
     },
   };
