@@ -58,6 +58,29 @@ describe("a removed safeguard", () => {
     await expectDeployed(withApp({ deploy: { replicas: 0, labels: { "skein.accept": name } } }));
   });
 
+  test("is refused for docker stack deploy too, but not for docker service update", async () => {
+    const docker = (line: string) => cluster.docker(line.split(" "), directory);
+    const send = (labels: object) => {
+      const file = withApp({ deploy: { replicas: 0, labels } }, { version: "3.8" });
+      writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+      return docker("stack deploy --resolve-image=never -c compose.yml shop");
+    };
+    expect(await send({ "skein.release.command": "migrate" })).toMatchObject({ exitCode: 0 });
+    expect(await send({})).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("setting:shop_app+release") });
+    expect(await docker("service update -d --label-rm skein.release.command shop_app")).toMatchObject({ exitCode: 0 });
+  });
+
+  test("includes the last route of a stack, but not a route that is renamed or moves", async () => {
+    const serving = (host: string) => ({ "x-skein": { http: { host, port: 80 } } });
+    const file = (app: object, proxy: object) => ({
+      services: { app: { image: "app:1", ...app }, proxy: { image: "proxy:1", ...proxy } },
+    });
+    await expectDeployed(file(serving("a.test"), serving("b.test")));
+    await expectDeployed(file(serving("c.test"), {}));
+    await expectDeployed(file({}, serving("c.test")));
+    await expectRefused(file({}, {}), "skein.accept=setting:shop_proxy+http");
+  });
+
   test("needs no confirmation if another check replaces the ready check", async () => {
     await expectDeployed(withSettings({ ready: { tcp: 80 } }));
     expect(await expectDeployed(withSettings({ ready: { command: "true" } }))).toBe("");
@@ -82,17 +105,22 @@ describe("a blank variable of a new service", () => {
     ["REDIS_PASSWORD", {}],
     ["DB_PASS", { DB_PASS: "" }],
     ["JWT_SECRET", {}],
+    ["NEXTAUTH_SECRET", {}],
   ])("needs a confirmation for %s in the environment %j", async (name, variables) => {
     environment = variables;
     await expectRefused(using(`\${${name}}`), `skein.accept=variable:${name}`);
   });
 
-  test.each(["${SMTP_PASSWORD}", "${TZ}", "${STRIPE_SECRET}", "${PASSWORD_MIN_LENGTH}", "${DB_PASSWORD:-}"])(
-    "needs no confirmation for %s",
-    async (text) => {
-      expect(await expectDeployed(using(text))).not.toContain("loss");
-    },
-  );
+  test.each([
+    "${SMTP_PASSWORD}",
+    "${TZ}",
+    "${STRIPE_SECRET}",
+    "${OAUTH_SECRET}",
+    "${PASSWORD_MIN_LENGTH}",
+    "${DB_PASSWORD:-}",
+  ])("needs no confirmation for %s", async (text) => {
+    expect(await expectDeployed(using(text))).not.toContain("loss");
+  });
 
   test("needs a confirmation only once, even for a further service or a preview", async () => {
     const { app } = using("${DB_PASSWORD}").services;
@@ -100,6 +128,35 @@ describe("a blank variable of a new service", () => {
     for (const words of ["shop", "--preview pr1 shop"])
       expect(await expectDeployed({ services: { app, worker: app } }, words)).not.toContain("loss");
   });
+});
+
+test.each(["service rollback -d shop_app", "stack rollback -d shop"])(
+  "%s keeps the current config if the older config was removed",
+  async (line) => {
+    writeFileSync(join(directory, "content"), "x");
+    for (const tag of [1, 2]) {
+      await run(`config create c${tag} content`);
+      const configs = { c: { external: true, name: `c${tag}` } };
+      await expectDeployed(withApp({ image: `app:${tag}`, configs: [{ source: "c", target: "/c" }] }, { configs }));
+    }
+    expect(await run("config rm c1")).toMatchObject({ exitCode: 0 });
+    const { exitCode, stderr } = await run(line);
+    expect(exitCode, stderr).toBe(0);
+    expect(cluster.world.state.serviceByName("shop_app")?.spec.TaskTemplate.ContainerSpec).toMatchObject({
+      Image: "app:1",
+      Configs: [{ ConfigName: "c2" }],
+    });
+  },
+);
+
+test("keeps a secret that a deploy has pruned, so that it can be restored", async () => {
+  environment = { KEY: "only copy" };
+  await expectDeployed(withApp({ secrets: ["key"] }, { secrets: { key: { environment: "KEY" } } }));
+  await run("stack rm shop");
+  expect(await run("secret restore shop_key")).toMatchObject({ exitCode: 0 });
+  await expectDeployed(withApp({}), "--prune shop");
+  expect([...cluster.world.state.secrets()]).toEqual([]);
+  expect(await run("secret restore shop_key")).toMatchObject({ exitCode: 0 });
 });
 
 describe("members without a check", () => {

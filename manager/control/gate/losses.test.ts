@@ -115,6 +115,13 @@ test.each<[string, StackFile, StackFile, string]>([
     { web: "port=81:80" },
     "access:shop_web+ports+all",
   ],
+  ["a URL without its password", { web: "env=URL=pg://u:p@db/a" }, { web: "env=URL=pg://u:@db/a" }, "variable:URL"],
+  [
+    "a connection string without its password",
+    { web: "env=DB=Host=a;Password=p" },
+    { web: "env=DB=Host=a;Password=" },
+    "variable:DB",
+  ],
   ["an emptied environment variable", { web: "env=KEY=1" }, { web: "env=KEY=" }, "variable:KEY"],
   [
     "a variable that falls back to its default",
@@ -182,7 +189,7 @@ test.each<[string, StackFile, StackFile]>([
     { web: route(admin("c.test")) },
     { web: `skein.http.host=a.test,b.test skein.http.port=80 ${admin("c.test")}` },
   ],
-  ["a protected site that is taken down", { web: allow("10.0.0.0/8") }, { web: "" }],
+  ["a protected site that is removed", { web: allow("10.0.0.0/8"), api: "" }, { api: "" }],
   ["a port that is closed", { web: "port=81:80 skein.publish-on=127.0.0.1" }, { web: "" }],
   ["a removed environment variable", { web: "env=KEY=1" }, { web: "" }],
   ["a new optional variable", { web: "" }, { web: `env=A= ${variables("KEY:default")}` }],

@@ -1,10 +1,13 @@
 import { complete } from "../../../base/pausable.ts";
 import type { CommandEnvelope } from "../../../model/cluster/command.ts";
+import { isComposeSpec } from "../../../model/service/compose-origin.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Context } from "../context.ts";
 import { listLostCopies } from "./copies.ts";
 import { passGate } from "./gate.ts";
 import { listLosses } from "./losses.ts";
+import { listRemovedSafeguards } from "./safeguards.ts";
 import { compareService } from "./transition.ts";
 
 /**
@@ -14,7 +17,7 @@ import { compareService } from "./transition.ts";
 export function gateService(
   draft: Draft,
   id: string | undefined,
-  command: CommandEnvelope,
+  command: CommandEnvelope & { readonly spec?: ServiceSpec },
   context: Context,
 ): readonly string[] {
   const service = id === undefined ? undefined : draft.get("service", id);
@@ -22,5 +25,9 @@ export function gateService(
   const transition = compareService(draft.base, draft, service);
   // A removal names its service, and leaves the volumes. Only data that other services keep writing is at risk.
   const losses = service.removedAt === undefined ? complete(listLosses(transition)) : listLostCopies(transition);
-  return passGate(losses, { command, holder: "service", labels: [service.spec.Labels] });
+  // `docker stack deploy` sends each service of the file on its own.
+  const isDeploy =
+    command.spec !== undefined && isComposeSpec(command.spec, (target) => draft.get("network", target) !== undefined);
+  const omissions = isDeploy ? listRemovedSafeguards(transition) : [];
+  return passGate([...losses, ...omissions], { command, holder: "service", labels: [service.spec.Labels] });
 }

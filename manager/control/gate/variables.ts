@@ -59,17 +59,31 @@ function withoutRelease({ Labels, EndpointSpec, TaskTemplate }: ServiceSpec): ob
 function listEmptiedValues(before: ServiceSpec, after: ServiceSpec): readonly (readonly [string, string])[] {
   const [old, next] = [before.TaskTemplate.ContainerSpec, after.TaskTemplate.ContainerSpec];
   const [oldValues, values] = [toValues(old.Env), toValues(next.Env)];
-  const emptied = [...values].flatMap(([key, value]) => (value === "" && (oldValues.get(key) ?? "") !== "" ? key : []));
+  const emptied = [...values].flatMap(([key, value]): readonly (readonly [string, string])[] => {
+    const previous = oldValues.get(key) ?? "";
+    if (losesPassword(previous, value)) return [[key, `the password in the environment variable ${key}`] as const];
+    return value === "" && previous !== "" ? [[key, `the environment variable ${key}`] as const] : [];
+  });
   const [oldWords = [], words = []] = [old, next].map(({ Command = [], Args = [] }) => [...Command, ...Args]);
   const isEmptied = (word: string, index: number): boolean => {
     const previous = oldWords[index] ?? "";
-    const isBlank = word === "" || (word.endsWith("=") && previous.startsWith(word));
+    const isBlank = word === "" || (word.endsWith("=") && previous.startsWith(word)) || losesPassword(previous, word);
     return isBlank && previous.length > word.length && oldWords[index - 1] === words[index - 1];
   };
   return [
-    ...emptied.map((key) => [key, `the environment variable ${key}`] as const),
+    ...emptied,
     ...(words.some(isEmptied) ? [[`${after.Name}.command`, "an argument of its command"] as const] : []),
   ];
+}
+
+/** Matches `postgres://user:PASSWORD@db`, and `Password=PASSWORD;` in a connection string or a query. */
+const embeddedPassword = /:\/\/[^\s:/@]*:([^\s@/]*)@|[;&?]\s?password=([^;&]*)/i;
+
+function losesPassword(previous: string, value: string): boolean {
+  const [old, next] = [previous, value]
+    .map((text) => embeddedPassword.exec(text))
+    .map((match) => match?.[1] ?? match?.[2]);
+  return next === "" && (old ?? "") !== "";
 }
 
 function toValues(environment: readonly string[] = []): ReadonlyMap<string, string> {

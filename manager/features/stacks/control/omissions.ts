@@ -1,9 +1,7 @@
 import { type Loss, toLossName } from "../../../../model/cluster/loss.ts";
-import { hasReadinessSignal } from "../../../../model/labels/checks.ts";
-import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { parseVariables } from "../../../../model/labels/variables.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
-import type { ServiceTransition } from "../../../control/gate/transition.ts";
+import { listRemovedSafeguards } from "../../../control/gate/safeguards.ts";
 import { listServices } from "../history.ts";
 import type { Transition } from "../warnings/transition.ts";
 
@@ -13,41 +11,11 @@ import type { Transition } from "../warnings/transition.ts";
  */
 
 export function listOmissions(transition: Transition): readonly Loss[] {
-  return [...transition.changed.flatMap(listRemovedSafeguards), ...listBlankPasswords(transition)];
+  return [...listRemovedSafeguards(transition), ...listBlankPasswords(transition)];
 }
 
-const safeguards: readonly { key: string; effect: string; isSet: (spec: ServiceSpec) => boolean }[] = [
-  {
-    key: "release",
-    effect: "release command, so new code starts without its migrations",
-    isSet: ({ Labels }) => "skein.release.command" in Labels,
-  },
-  {
-    key: "primary",
-    effect: "primary check, so every replica gets the primary's traffic",
-    isSet: (spec) => getServiceSettings(spec).checks.primary !== undefined,
-  },
-  {
-    key: "ready",
-    effect: "ready check, so an update no longer waits for a new task to be ready",
-    isSet: (spec) => getServiceSettings(spec).checks.ready !== undefined,
-  },
-];
-
-function listRemovedSafeguards({ name, before, after }: ServiceTransition): readonly Loss[] {
-  if (before === undefined || after === undefined) return [];
-  return safeguards
-    .filter(({ isSet }) => isSet(before.spec) && !isSet(after.spec))
-    .filter(({ key }) => key !== "ready" || !hasReadinessSignal(after.spec))
-    .map(({ key, effect }) => ({
-      Kind: "setting",
-      Name: toLossName("setting", `${name}+${key}`),
-      Service: name,
-      Message: `service ${name} loses its ${effect}: to prevent that, restore the setting (x-skein.${key})`,
-    }));
-}
-
-const passwordPattern = /PASSW(OR)?D$|(^|_)(PASS|PW)$|_PWD$|(APP|COOKIE|JWT|SESSION)_SECRET$|^SECRET_KEY(_BASE)?$/i;
+const passwordPattern =
+  /PASSW(OR)?D$|(^|_)(PASS|PW)$|_PWD$|(APP|COOKIE|JWT|SESSION|(^|_|NEXT)AUTH)_SECRET$|^SECRET_KEY(_BASE)?$/i;
 /** Published files leave the passwords for other systems blank, which only turns off a feature. */
 const optionalPattern = /MAIL|SMTP|IMAP|LDAP|PROXY|EMPTY|RANDOM/i;
 
