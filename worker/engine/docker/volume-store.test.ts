@@ -1,8 +1,11 @@
-import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { dirname } from "node:path";
 import { PassThrough } from "node:stream";
 import { expect, test, vi } from "vitest";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
+import { VolumeManager } from "../../io/volumes/manager.ts";
+import { recordShare, requireShare } from "../volumes/share.ts";
 import { computeStoreId, DockerVolumeStore } from "./volume-store.ts";
 
 async function readReport(Volumes, root = "/absent") {
@@ -121,4 +124,40 @@ test("reports the first file in a mounted volume before the next poll", async ({
     if (content === "data") break;
   }
   expect(contents).toEqual(["mounted", "mounted", "data"]);
+});
+
+test("tracks a host path for several tasks at once", async ({ onTestFinished }) => {
+  const directory = mkdtempSync(`${tmpdir()}/skein-volumes-`);
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const store = new DockerVolumeStore({}, async () => ({ directory }));
+  await Promise.all(Array.from({ length: 8 }, () => store.track(directory, {})));
+  expect(await readReport([], directory)).toMatchObject([{ name: directory, content: "data" }]);
+});
+
+test("keeps reporting a share that is not mounted, and rejects its tasks", async ({ onTestFinished }) => {
+  const directory = realpathSync(mkdtempSync(`${tmpdir()}/skein-volumes-`));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const [name, mountInfo] = [`${directory}/nas`, `${directory}/mountinfo`];
+  mkdirSync(name);
+  writeFileSync(mountInfo, `1 1 0:1 / ${name} rw - nfs4 source rw\n`);
+  const volumeStore = new DockerVolumeStore({}, async () => ({ directory }));
+  await volumeStore.track(name, {});
+  const { Mountpoint } = await volumeStore.inspect(name);
+  const path = { name, directory: dirname(Mountpoint) };
+  await recordShare(path, mountInfo);
+  await requireShare(path, mountInfo);
+
+  // The host's own mount table lacks the share.
+  expect(await readReport([], directory)).toMatchObject([{ name, content: "remote" }]);
+  const engine = { volumeStore, volume: async () => ({ driver: "local", options: {}, directory: Mountpoint }) };
+  const start = () =>
+    new VolumeManager(engine, () => undefined).requireDisks({
+      spec: { ContainerSpec: {} },
+      expectedVolumes: [{ name }],
+    });
+  const { message } = await start().catch((error) => error);
+  expect(message).toContain(`the network file system of ${name} is not mounted`);
+  rmSync(message.split(" delete ")[1]);
+  await start();
+  expect(await readReport([], directory)).toMatchObject([{ name, content: "empty" }]);
 });

@@ -21,10 +21,11 @@ import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
 import type { EngineInfo, StoredMetadata, VolumeStore } from "../engine.ts";
 import { getDataDirectory, inspectContent, type VolumeLocation } from "../volumes/directory.ts";
 import { FirstWriteWatcher } from "../volumes/first-write.ts";
-import { type HostPathKind, inspectHostPath } from "../volumes/host-path.ts";
+import type { HostPathKind } from "../volumes/host-path.ts";
 import { readIdentity, saveIdentity, saveRefreshCount } from "../volumes/identity.ts";
 import { listMountPoints } from "../volumes/mount-point.ts";
 import { inspectDisk, recordDisk } from "../volumes/own-disk.ts";
+import { inspectTrackedPath, recordShare } from "../volumes/share.ts";
 import { TrackedData, type TrackedEntry } from "../volumes/tracked-data.ts";
 import { parseJsonLines } from "./json-lines.ts";
 import type { EventResponse, VolumeResponse } from "./responses.ts";
@@ -56,7 +57,7 @@ export class DockerVolumeStore implements VolumeStore {
   /** The directory of each local volume, from the most recent volume listing. */
   #directories: ReadonlyMap<string, string | undefined> = new Map();
   readonly #watchers = new Set<VolumeEvents>();
-  /** Serializes the writes of marks and identities. */
+  /** Serializes the writes of entries, marks and identities. */
   #lastWrite: Promise<unknown> = Promise.resolve();
 
   constructor(http: Pick<DockerHttp, "call" | "open">, getInfo: () => Promise<EngineInfo>) {
@@ -74,7 +75,10 @@ export class DockerVolumeStore implements VolumeStore {
 
   async track(name: string, labels: Labels): Promise<void> {
     // The files may have changed since the last task, even if the name was tracked before.
-    await this.#tracked.add(name, labels);
+    await this.#serialize(async () => {
+      const entry = await this.#tracked.add(name, labels);
+      if (isHostPath(name)) await recordShare(entry);
+    });
     this.recheck(name);
   }
 
@@ -188,7 +192,11 @@ export class DockerVolumeStore implements VolumeStore {
     const directory = getMetadataDirectory(volume);
     if (directory === undefined)
       throw new EngineError("refused", `volume ${volume.Name} is not a volume of the local driver`);
-    const result = this.#lastWrite.then(() => write(directory));
+    await this.#serialize(() => write(directory));
+  }
+
+  async #serialize(write: () => Promise<void>): Promise<void> {
+    const result = this.#lastWrite.then(write);
     this.#lastWrite = result.catch(() => undefined); // The caller receives the error.
     await result;
   }
@@ -245,8 +253,8 @@ export class DockerVolumeStore implements VolumeStore {
  * not mounted.
  */
 async function describeHostPath({ name, labels, directory }: TrackedEntry): Promise<ListedVolume | undefined> {
-  const pathKind = await inspectHostPath(name);
-  const Options = { type: pathKind === "shared" ? "nfs" : "none", o: "bind", device: name };
+  const pathKind = await inspectTrackedPath({ name, directory });
+  const Options = { type: pathKind === "network" || pathKind === "special" ? "nfs" : "none", o: "bind", device: name };
   const volume = {
     Name: name,
     Driver: "local",

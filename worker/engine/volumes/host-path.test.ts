@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { inspectHostPath } from "./host-path.ts";
+import { inspectHostPath, listFilledPaths } from "./host-path.ts";
 
 test.for(["nfs4", "cifs", "ceph", "fuse.glusterfs"])("recognizes the paths on %s", async (type, { onTestFinished }) => {
   const root = realpathSync(mkdtempSync(`${tmpdir()}/skein-paths-`));
@@ -19,5 +19,15 @@ test.for(["nfs4", "cifs", "ceph", "fuse.glusterfs"])("recognizes the paths on %s
     (path) => `${root}/${path}`,
   );
   const kinds = await Promise.all([...paths, "/dev/null"].map((path) => inspectHostPath(path, `${root}/mountinfo`)));
-  expect(kinds).toEqual(["shared", "shared", "directory", "directory", "file", "missing", "shared"]);
+  expect(kinds).toEqual(["network", "network", "directory", "directory", "file", "missing", "special"]);
+});
+
+test("finds the directories and the single files that are not empty", async ({ onTestFinished }) => {
+  const root = mkdtempSync(`${tmpdir()}/skein-paths-`);
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  mkdirSync(`${root}/new`);
+  writeFileSync(`${root}/touched`, "");
+  writeFileSync(`${root}/app.db`, "rows");
+  const paths = ["", "/new", "/touched", "/app.db", "/absent"].map((path) => root + path);
+  expect(await listFilledPaths(paths)).toEqual([root, `${root}/app.db`]);
 });

@@ -1,17 +1,18 @@
 import { readFile, realpath, stat } from "node:fs/promises";
+import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { inspectContent } from "./directory.ts";
 
-/** `shared`: on a network file system, or a socket or device, so that the path is not this node's data. */
-export type HostPathKind = "directory" | "file" | "shared" | "missing";
+/** A path that is on a network file system, or is `special` like a socket or a device, is not this node's data. */
+export type HostPathKind = "directory" | "file" | "network" | "special" | "missing";
 
 export async function inspectHostPath(path: string, mountInfo = "/proc/self/mountinfo"): Promise<HostPathKind> {
   // The mount table comes first, because any access to the path would hang while its file server is down.
-  if (await isOnNetwork(path, mountInfo)) return "shared";
+  if (await isOnNetwork(path, mountInfo)) return "network";
   try {
     const stats = await stat(path);
-    if (!stats.isDirectory() && !stats.isFile()) return "shared";
+    if (!stats.isDirectory() && !stats.isFile()) return "special";
     // The access may have triggered an automount.
-    if (await isOnNetwork(await realpath(path), mountInfo)) return "shared";
+    if (await isOnNetwork(await realpath(path), mountInfo)) return "network";
     return stats.isFile() ? "file" : "directory";
   } catch (error) {
     // An unreadable path may have data.
@@ -19,14 +20,17 @@ export async function inspectHostPath(path: string, mountInfo = "/proc/self/moun
   }
 }
 
-/** Returns the local directories that are not empty. */
+/** Returns the local directories and files that are not empty. */
 export async function listFilledPaths(paths: readonly string[]): Promise<readonly string[]> {
   const filled: string[] = [];
-  for (const directory of paths) {
-    if ((await inspectHostPath(directory)) !== "directory") continue;
-    if ((await inspectContent({ driver: "local", options: {}, directory })) === "data") filled.push(directory);
-  }
+  for (const path of paths) if (await isFilled(path)) filled.push(path);
   return filled;
+}
+
+async function isFilled(path: string): Promise<boolean> {
+  const kind = await inspectHostPath(path);
+  if (kind === "file") return ((await ignoreMissingFile(stat(path)))?.size ?? 0) > 0;
+  return kind === "directory" && (await inspectContent({ driver: "local", options: {}, directory: path })) === "data";
 }
 
 const networkTypes =

@@ -25,11 +25,14 @@ export class TrackedData {
     this.#getRoot = getRoot;
   }
 
-  async add(name: string, labels: Labels): Promise<void> {
-    if ((await this.find(name)) !== undefined) return;
+  /** Calls for the same name must not overlap. */
+  async add(name: string, labels: Labels): Promise<TrackedEntry> {
+    const known = await this.find(name);
+    if (known !== undefined) return known;
     const directory = await this.#getDirectory(name);
     await mkdir(directory, { recursive: true, mode: 0o700 });
     await replaceFile(join(directory, fileName), JSON.stringify({ name, labels }));
+    return { name, labels, directory };
   }
 
   /** Renames the directory first, because the volume reporter may be adding metadata files to it. */

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { nanosPerMs } from "../../../base/clock.ts";
 import { EngineError } from "../../../base/docker/error.ts";
 import { precondition } from "../../../base/error.ts";
@@ -6,6 +7,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
+import { isHostPath } from "../../../model/volume/data-mount.ts";
 import { recreatedForLabel } from "../../../model/volume/move-protocol.ts";
 import { listCountsBehind } from "../../../model/volume/refresh-count.ts";
 import { isOtherVolume } from "../../../model/volume/volume-ids.ts";
@@ -15,6 +17,7 @@ import { inspectContent } from "../../engine/volumes/directory.ts";
 import { inspectHostPath } from "../../engine/volumes/host-path.ts";
 import { isMounted } from "../../engine/volumes/mount-point.ts";
 import { recordDisk, requireDisk } from "../../engine/volumes/own-disk.ts";
+import { requireShare } from "../../engine/volumes/share.ts";
 import { label } from "../../naming.ts";
 import { listHostPaths } from "../../replica-data.ts";
 import { formatVolume, getRequestedVolume, matchesRequest, refersToExternalStorage } from "../../volume-options.ts";
@@ -109,6 +112,7 @@ export class VolumeManager {
     for (const name of new Set([...fixedNames, ...expectedVolumes.map((volume) => volume.name)])) {
       const volume = await this.#engine.volume(name);
       if (volume === undefined) continue;
+      if (isHostPath(name)) await requireShare({ name, directory: dirname(volume.directory) });
       const needsData = expectedVolumes.some((expected) => expected.name === name && expected.hasData);
       await requireDisk(name, volume, { needsData });
       if (await recordDisk(volume)) this.#engine.volumeStore.recheck?.(name);
@@ -171,7 +175,7 @@ export class VolumeManager {
     // The leader may have placed the task before it received this node's latest volume report.
     for (const { name, decidedAt, markedAt = 0, isRemote, ...ids } of task.expectedVolumes ?? []) {
       // The file server itself has the data in a local directory.
-      if (isRemote === true && (await inspectHostPath(name)) !== "shared" && (await isEmptyPath(name)))
+      if (isRemote === true && (await inspectHostPath(name)) !== "network" && (await isEmptyPath(name)))
         throw precondition(
           `${name} is on a network file system on other nodes, but not on node ${hostname}: mount it there`,
         );
