@@ -16,6 +16,7 @@ import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { createDraft, type Draft } from "../store/draft.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { listHoldingMounts, pinsReplicas } from "../volume/replicas.ts";
+import { listSidecarTasks } from "../volume/sidecars.ts";
 import { chooseMoveTarget } from "./drain-moves.ts";
 import { findFaultyRows } from "./fault/faulty-rows.ts";
 import { plan } from "./plan.ts";
@@ -54,7 +55,7 @@ export function simulateOutage(
   const lost = view.tasksOfNode(nodeId).filter((task) => isActiveReplica(task, view));
   if (lost.length === 0) return [];
   const after = planWithoutNode(view, withOutage(assertPresent(view.node(nodeId), "the node"), cause, now), now);
-  return [...Map.groupBy(lost, ({ serviceId }) => serviceId)].map(([serviceId, tasks]) => {
+  const outages = [...Map.groupBy(lost, ({ serviceId }) => serviceId)].map(([serviceId, tasks]): ServiceOutage => {
     const service = assertPresent(view.service(serviceId), "the task's service");
     const { spec } = getServingService(service);
     const outage = { serviceId, tasks: tasks.length, moves: new Map<NodeId, number>() };
@@ -90,6 +91,22 @@ export function simulateOutage(
     for (const note of notes) reasons.add(note);
     return { ...outage, reasons: [...reasons] };
   });
+  return cause === "drain" ? outages.map((outage) => followMove(view, nodeId, outage, outages)) : outages;
+}
+
+/** A sidecar waits for the drained node in the simulation, but a real move takes it along. */
+function followMove(view: View, nodeId: NodeId, own: ServiceOutage, all: readonly ServiceOutage[]): ServiceOutage {
+  if (own.moves.size > 0) return own;
+  for (const { serviceId, moves } of all) {
+    const [owner, [target]] = [view.service(serviceId), moves.keys()];
+    if (owner === undefined || target === undefined || !movesVolumesOnDrain(owner.spec)) continue;
+    const names = [...view.replicasOf(serviceId)].flatMap((replica) =>
+      replica.nodeId === nodeId ? replica.mounts.map(({ name }) => name) : [],
+    );
+    if (listSidecarTasks(view, owner, nodeId, names).some((task) => task.serviceId === own.serviceId))
+      return { ...own, moves: new Map([[target, own.tasks]]), reasons: [] };
+  }
+  return own;
 }
 
 /**

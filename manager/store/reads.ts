@@ -81,6 +81,9 @@ export abstract class BaseView extends FeatureView implements IndexedView {
   servicesNamed(name: string): Iterable<Service> {
     return this.find("service", "name", nameKey(name));
   }
+  servicesOfStack(stack: string): Iterable<Service> {
+    return this.find("service", "stack", stack);
+  }
   nestedStacks(stack: string): ReadonlySet<string> {
     const tables = ["service", "network", "secret", "config"] as const;
     const rows = tables.flatMap((table) => this.find(table, "outerStack", toOuterStackKey(stack)));

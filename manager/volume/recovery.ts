@@ -25,6 +25,7 @@ import {
   listUnownedStandbys,
 } from "../../model/volume/standby.ts";
 import { findMove, listFailovers } from "../../model/volume/switch.ts";
+import { isCopied } from "./copied-mounts.ts";
 import { followsVolumes, getAvailability, getSlotTask, getTemplateNode, getVolumeNames, isDetached } from "./copies.ts";
 import {
   describeMovedCopy,
@@ -168,8 +169,16 @@ function listStandbyRecoveries(view: View, lost: LostData): readonly Recovery[] 
   const own = standbys.filter(({ serviceId }) => view.service(serviceId)?.spec.Name === serviceName);
   if (own.length > 0) {
     const failover = formatFailoverHint(serviceName, formatSlotFlag(view.serviceByName(serviceName), lost.slot));
-    const isUsable = own.some(({ volumes }) => names.every((name) => volumes.includes(name)));
-    const advice = isUsable ? failover : `${formatVolumeRollbackHint(serviceName)}, and then ${failover}`;
+    const uncopied = names.flatMap((name) => own.flatMap(({ from }) => (isCopied(view, from, name) ? [] : name)));
+    const isUsable = own.some(({ volumes }) =>
+      names.every((name) => volumes.includes(name) || uncopied.includes(name)),
+    );
+    const files = own.flatMap(({ from, to }) => listStrandedFiles(view, names, { from, to }));
+    const advice = [
+      ...(isUsable ? [] : [formatVolumeRollbackHint(serviceName)]),
+      ...(files.length === 0 ? [] : [formatAbandonFilesHint([...new Set(files)], hostname)]),
+      failover,
+    ].join(", and then ");
     return [{ advice, dataAt: Math.max(...own.map(({ capturedAt }) => capturedAt)) }];
   }
   // After a rename, the copy belongs to the service with the old name. Services of other stacks must stay hidden.
@@ -188,6 +197,22 @@ function listUnownedRecoveries(view: View, { names, labels, serviceName, slot }:
   if (newest === undefined) return [];
   const flags = `${formatSlotFlag(view.serviceByName(serviceName), slot)} --copy ${newest.id}`;
   return [{ dataAt: newest.capturedAt, advice: formatFailoverHint(serviceName, flags) }];
+}
+
+/** Returns the single mounted files that keep a replica on `from`, because no standby copy contains them. */
+export function listStrandedFiles(
+  view: View,
+  names: readonly string[],
+  { from, to }: Pick<CompleteStandby, "from" | "to">,
+): readonly string[] {
+  return names.filter((name) => {
+    const [source, target] = [from, to].map((nodeId) => view.volume(volumeId(nodeId, name)));
+    return source?.isFile === true && mayHoldLocalData(source) && (target === undefined || !mayHoldLocalData(target));
+  });
+}
+
+export function formatAbandonFilesHint(files: readonly string[], hostname: string): string {
+  return `abandon the single files, which no standby copy contains, with "skein volume forget ${files.join(" ")} --node ${hostname}"`;
 }
 
 function formatFailoverHint(serviceName: string, flags: string): string {

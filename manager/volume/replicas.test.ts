@@ -76,6 +76,10 @@ describe.each(Object.entries(kinds))("a replica with data of the kind %s", (kind
     expect(newest()).toMatchObject({ serviceName: "db", nodeId: "w1" });
   });
 
+  test("is explained as unable to run on another node", () => {
+    expect(create().run("explain db")).toMatch(/w2.*slot 1 has volume data on w1/);
+  });
+
   test("is reported as missing by an outage simulation", () => {
     expect(create().run("outage w1")).toContain("has volume data on w1");
   });
@@ -131,13 +135,17 @@ describe("host paths", () => {
   });
 
   test("are not predicted to move in a drain if one of them is a single file", () => {
-    const { run, state, world } = start("volume=/srv/db:/data volume=/srv/acme.json:/acme.json skein.volume-move=on");
+    const { run, state, world, newest } = start(
+      "volume=/srv/db:/data volume=/srv/acme.json:/acme.json skein.volume-move=on",
+    );
     run("holds w1 /srv/db /srv/acme.json");
     const predict = () => simulateOutage(state, "w1", { now: world.now, features: [] }, "drain")[0];
     expect([...predict().moves]).toEqual([["w2", 1]]);
     const row = { ...state.volume("w1//srv/acme.json"), isFile: true };
     apply(state, { index: state.index + 1, nowMs: world.now, changes: [{ table: "volume", id: row.id, row }] });
     expect(predict()).toMatchObject({ moves: new Map(), reasons: [expect.stringContaining("single file")] });
+    run("update db skein.volume-move=off; availability w1 drain; work");
+    expect(newest().status.error).toMatch(/--availability active w1"$/);
   });
 
   test("attract a new service, unless its constraints select another node", () => {
@@ -152,7 +160,7 @@ describe("host paths", () => {
 describe("a service that reads another service's host path", () => {
   const inStack = "label=com.docker.stack.namespace=shop";
 
-  test.each(["/srv/db", "/srv/db/uploads"])("runs next to the data in %s, and waits for its node", (path) => {
+  test.each(["/srv/db", "/srv/db/uploads", "/srv"])("runs next to the data in %s, and waits for its node", (path) => {
     const { run, newest, state } = kinds["host-path"](inStack);
     run(`create web volume=${path}:/www:ro ${inStack}; work`);
     expect(newest()).toMatchObject({ serviceName: "web", nodeId: "w1" });
@@ -164,6 +172,7 @@ describe("a service that reads another service's host path", () => {
 
   test.each([
     "volume=/srv/db/app:/www:ro",
+    "volume=/srv:/www:ro",
     "volume=/srv/db:/www:ro constraint=node.id==w2",
     "volume=/srv/db:/www:ro skein.volume-affinity=off",
   ])("runs on another node with %s", (options) => {
@@ -178,12 +187,40 @@ describe("a service that reads another service's host path", () => {
     expect(newest()).toMatchObject({ serviceName: "app", nodeId: "w1" });
   });
 
-  test("is a sidecar, which a move or a restore stops", () => {
+  test("is predicted to follow the data in a drain", () => {
+    const { run, state } = kinds["host-path"](`${inStack} skein.volume-move=on`);
+    run(`create web volume=/srv/db:/www:ro ${inStack}; work`);
+    const predict = () => simulateOutage(state, "w1", { now: 0, features: [] }, "drain");
+    expect(predict().map(({ moves, reasons }) => [...moves, ...reasons])).toEqual([[["w2", 1]], [["w2", 1]]]);
+  });
+
+  test.each(["/srv/db/uploads", "/srv"])("is a sidecar with %s, which a move or a restore stops", (path) => {
     const { run, state } = kinds["host-path"](inStack);
-    run(`create web volume=/srv/db/uploads:/www:ro constraint=node.id==w1 ${inStack}; work`);
+    run(`create web volume=${path}:/www:ro constraint=node.id==w1 ${inStack}; work`);
     const db = state.serviceByName("db");
     expect(listSidecarTasks(state, db, "w1", ["/srv/db"])).toMatchObject([{ serviceName: "web" }]);
     expect(findSharingProblem(state, db, { volumes: ["/srv/db"], from: "w1", to: "w2" })).toContain("exclude w2");
+  });
+});
+
+describe.each(["/srv/db/uploads", "/srv"])("a service that writes to %s, which overlaps with other data", (path) => {
+  const inStack = "label=com.docker.stack.namespace=shop";
+  const plan = { volumes: ["/srv/db"], from: "w1", to: "w2" };
+
+  test("starts on that node, and is not left behind by a move", () => {
+    const { run, newest, state } = kinds["host-path"](inStack);
+    run(`create sftp volume=${path}:/files ${inStack}; work; holds w1 /srv/db ${path}`);
+    expect(newest()).toMatchObject({ serviceName: "sftp", nodeId: "w1" });
+    const db = state.serviceByName("db");
+    expect(findSharingProblem(state, db, plan)).toContain(`its volume ${path} would stay on w1`);
+    run("stop sftp; work");
+    expect(findSharingProblem(state, db, plan)).toContain(`its volume ${path} would stay on w1`);
+  });
+
+  test.each([":/files", `:/var/lib/mysql ${inStack}`])("is independent with the mount %s", (rest) => {
+    const { run, newest } = kinds["host-path"](inStack);
+    run(`create other volume=${path}${rest}`);
+    expect(newest()).toMatchObject({ serviceName: "other", nodeId: "w2" });
   });
 });
 

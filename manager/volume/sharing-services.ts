@@ -8,6 +8,7 @@ import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import type { MoveSwitch } from "../../model/volume/switch.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { followsVolumes } from "./copies.ts";
+import { listNestedWriters } from "./nested-paths.ts";
 import { listSidecarTasks } from "./sidecars.ts";
 import { getSlotVolumes, listVolumeSlots, locateSlotData } from "./slot-data.ts";
 
@@ -26,7 +27,8 @@ export function listSharingSlots(view: View, moved: Service, { volumes, from }: 
   const sidecars = listSidecarTasks(view, moved, from, volumes).flatMap(
     ({ serviceId }) => view.service(serviceId) ?? [],
   );
-  const users = [...volumes.flatMap((name) => [...view.servicesMounting(name)]), ...sidecars];
+  const nested = listNestedWriters(view, moved).map(({ service }) => service);
+  const users = [...volumes.flatMap((name) => [...view.servicesMounting(name)]), ...sidecars, ...nested];
   return [...new Map(users.map((service) => [service.id, service])).values()]
     .filter((service) => service.id !== moved.id && service.removedAt === undefined && followsVolumes(service))
     .flatMap((service) => listVolumeSlots(view, service).map((slot) => ({ service, slot })))

@@ -1,13 +1,13 @@
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import { volumeId } from "../../model/cluster/volume.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
-import type { Task } from "../../model/task/task.ts";
-import { listSpecMounts } from "../../model/volume/data-mount.ts";
+import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
+import { isHostPath, isWithin, listReadPaths, listSpecMounts } from "../../model/volume/data-mount.ts";
 import { findMove } from "../../model/volume/switch.ts";
 import { expandVolumeName, findMountingTasks, followsVolumes, getTemplateNode } from "./copies.ts";
 
@@ -55,5 +55,17 @@ export function listSidecarTasks(
 ): readonly Task[] {
   return names
     .flatMap((name) => view.volume(volumeId(nodeId, name)) ?? [])
-    .flatMap((copy) => findMountingTasks(view, copy).filter((task) => isSidecar(view, owner, task, copy.name)));
+    .flatMap((copy) =>
+      [...new Set([...findMountingTasks(view, copy), ...listParentReaders(view, owner, copy)])].filter((task) =>
+        isSidecar(view, owner, task, copy.name),
+      ),
+    );
+}
+
+/** A task that reads a directory above the host path, such as a stack's backup tool, does not prevent any operation. */
+function listParentReaders(view: View, owner: Service, { name, nodeId }: Volume): readonly Task[] {
+  if (!isHostPath(name) || owner.spec.Labels[stackLabel] === undefined) return [];
+  return [...view.tasksOfNode(nodeId)].filter(
+    (task) => isAssigned(task) && !isTerminal(task) && listReadPaths(task.spec).some((path) => isWithin(name, path)),
+  );
 }

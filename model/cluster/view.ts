@@ -74,6 +74,7 @@ export interface View extends StackView {
   /** Unlike `serviceByName`, ignores case, as DNS does. */
   servicesNamed(name: string): Iterable<Service>;
   services(): Iterable<Service>;
+  servicesOfStack(stack: string): Iterable<Service>;
   /** Includes each stack that has objects, and whose name begins with this stack's name and a separator. Ignores case. */
   nestedStacks(stack: string): ReadonlySet<string>;
   task(id: TaskId): Task | undefined;

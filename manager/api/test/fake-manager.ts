@@ -104,6 +104,8 @@ export class FakeManager implements ManagerBackend {
       serviceByName: (name) => [...service.values()].find((row) => row.spec.Name === name),
       servicesNamed: (name) =>
         [...service.values()].filter((row) => row.spec.Name.toLowerCase() === name.toLowerCase()),
+      servicesOfStack: (stack) =>
+        [...service.values()].filter((row) => row.spec.Labels["com.docker.stack.namespace"] === stack),
       nestedStacks: () => listStacks(this.view()),
       services: () => service.values(),
       task: (id) => task.get(id),

@@ -106,6 +106,8 @@ export class VisibleView implements View {
   }
   servicesNamed: View["servicesNamed"] = (name) =>
     [...this.#all.servicesNamed(name)].flatMap((row) => toArray(this.#service(row)));
+  servicesOfStack: View["servicesOfStack"] = (stack) =>
+    [...this.#all.servicesOfStack(stack)].flatMap((row) => toArray(this.#service(row)));
   nestedStacks: View["nestedStacks"] = () => listStacks(this);
   *services(): Generator<Service> {
     for (const row of this.#all.services()) yield* toArray(this.#service(row));

@@ -30,6 +30,8 @@ import {
 import { findPlacementProblem } from "../../plan/explain.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findTargetProblem } from "../../volume/move-checks.ts";
+import { formatAbandonFilesHint, listStrandedFiles } from "../../volume/recovery.ts";
+import { listHoldingMounts } from "../../volume/replicas.ts";
 import { findSharingProblem } from "../../volume/sharing-services.ts";
 import { isSidecar, listSidecarTasks } from "../../volume/sidecars.ts";
 import { getSlotVolumes, locateSlotData } from "../../volume/slot-data.ts";
@@ -113,6 +115,10 @@ export function findStartProblem(view: View, service: Service, plan: FailoverPla
     (replacesData && findReplacementProblem(view, service, source, standby.to)) ??
     (isInPlace ? undefined : findStandbyNodeProblem(view, service, source, standby.to));
   if (problem !== undefined) return problem;
+  const names = listHoldingMounts(view, service, source.slot, source.from).map(({ name }) => name);
+  const files = listStrandedFiles(view, names, { from: source.from, to: standby.to });
+  if (files.length > 0)
+    return `the task would still wait for its files: first ${formatAbandonFilesHint(files, getNodeName(view, source.from))}`;
   if (getStandbyState(standby) === "installing") return "the previous failover is still being undone: retry later";
   // The next task takes over the resources of a task on the same node.
   const hasTask = isInPlace && findTasksUsingVolumes(view, standby.to, source.volumes).length > 0;

@@ -5,6 +5,7 @@ import { isAssigned, isLive } from "../../../model/task/task.ts";
 import { explainService } from "../../plan/explain.ts";
 import { simulateOutage } from "../../plan/outage.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { apply } from "../../store/state.ts";
 import { minuteMs } from "../backups/control/test/simulation.ts";
 import { explainOutage } from "./outage.ts";
 import { createCluster } from "./test/cluster.ts";
@@ -69,4 +70,25 @@ test("predicts that two failovers do not fit on one node", () => {
   const event = { kind: "refreshed", attemptedAt: 0, capturedAt: 1, pausedMs: 0, targetFailures: 0 } as const;
   for (const { id } of [...cluster.state.standbys()]) cluster.run({ kind: "noteStandby", standbyId: id, event });
   expect(cluster.predict()).toContain("but could not run the task");
+});
+
+test("refuses a failover that would leave the task waiting for a single file, until the file is abandoned", () => {
+  const cluster = createCluster();
+  cluster.refresh();
+  cluster.node("w1").volumes.set("/srv/acme.json", 1);
+  cluster.update("volume+=/srv/acme.json:/acme.json");
+  cluster.settle().setStatus("w1", "unknown");
+  const { state, leader } = cluster;
+  const row = { ...state.volume("w1//srv/acme.json"), isFile: true };
+  apply(state, { index: state.index + 1, nowMs: leader.now, changes: [{ table: "volume", id: row.id, row }] });
+  cluster.setStatus("w1", "down");
+  const { id } = cluster.active();
+  const advice = [...state.tasks()].at(-1).status.error;
+  expect(advice).toMatch(/forget \/srv\/acme.json --node w1", and then switch to the standby copy/);
+  expect(advice).not.toContain("rollback");
+  expect(() => cluster.start(id)).toThrow("skein volume forget /srv/acme.json --node w1");
+  cluster.run({ kind: "forgetVolume", name: row.name, nodeId: "w1", accept: ["*"] });
+  cluster.start(id);
+  cluster.end(id);
+  expect([...state.tasks()].at(-1).nodeId).toBe(cluster.service.failover.to);
 });

@@ -1,6 +1,7 @@
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { volumeId } from "../../../model/cluster/volume.ts";
 import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
@@ -224,6 +225,9 @@ function formatVolumeWaitFix(view: View, task: Task, node: Node): string {
       : `run "skein node update --availability active ${hostname}"`;
   const fix = isExcluded ? `change the constraints to include ${hostname}` : otherFix;
   if (task.jobIteration !== undefined || isCommand(task)) return fix;
+  const names = getVolumeNames(task, getTemplateNode(node.id, node));
+  // A move cannot copy a single file.
+  if (names.some((name) => view.volume(volumeId(node.id, name))?.isFile === true)) return fix;
   const target = isExcluded ? " to a node that matches them" : "";
   return `${fix}, or move the data${target} with "skein service move ${serviceName} --slot ${slot} --to NODE"`;
 }
@@ -249,10 +253,15 @@ export function getVolumeWaitReasons(service: Service, view: View): readonly str
 
 /**
  * Maps each node that holds volume data to the slots that are waiting for that node. The result is empty if the service
- * also has a task that is pending for another reason.
+ * also has a task that is pending for another reason. A single replica counts while it runs, because its successor
+ * needs the same node, unless a drain is moving its data.
  */
 export function getSlotsAwaitingVolumeNode(service: Service, view: View): ReadonlyMap<NodeId, readonly number[]> {
-  const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));
+  const live = [...view.tasksOfService(service.id)].filter(isLive);
+  const [only, other] = live;
+  if (only?.nodeId !== undefined && other === undefined && isAssigned(only) && isPinnedByVolumes(view, only, service))
+    return new Map(view.node(only.nodeId)?.spec.Availability === "drain" ? [] : [[only.nodeId, [only.slot]]]);
+  const waiting = live.filter((task) => !isAssigned(task));
   const slots = new Map<NodeId, readonly number[]>();
   for (const task of waiting) {
     if (task.homeId === undefined || !isWaitingForVolumeNode(task, service, view)) return new Map();
