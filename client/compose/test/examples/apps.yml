@@ -84,7 +84,7 @@ a message broker with a plugin file:
         image: rabbitmq:4-management
         hostname: "rabbit-{{.Task.Slot}}"
         configs: [{ source: plugins, target: /etc/rabbitmq/enabled_plugins }]
-        ports: ["15672:15672"]
+        ports: ["0.0.0.0:15672:15672"]
         deploy: { endpoint_mode: vip, replicas: 3 }
     configs: { plugins: { file: enabled_plugins, name: "plugins-v${V:-1}", template_driver: golang } }
   means:
