@@ -3,6 +3,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { Clock, Random } from "../base/clock.ts";
 import { version } from "../base/version.ts";
+import type { StateBackupReader } from "../model/cluster/backup.ts";
 import { buildMissingAddressLabel } from "../model/node/missing-address.ts";
 import { type NodeDescription, versionLabel } from "../model/node/node.ts";
 import type { Logger } from "../node/log.ts";
@@ -176,4 +177,14 @@ export function createTlsReader(): (root: string) => Promise<Tls> {
     cachedTls = { root, tls: describeTls(root) };
     return cachedTls.tls;
   };
+}
+
+/** The reader works before the node is in a cluster. */
+export function createStateBackupReader(options: {
+  readonly stateDir: string;
+  readonly secretsDirectory?: string;
+}): StateBackupReader {
+  const directory = join(options.secretsDirectory ?? getMemoryDirectory(options.stateDir, "secrets"), "backup");
+  return async (request, signal) =>
+    (await import("../worker/features/registry.ts")).createStateReader(directory)(request, signal);
 }

@@ -23,7 +23,7 @@ import type { LogHistory } from "./log-history.ts";
 import { serveMetrics } from "./metrics-server.ts";
 import { createProxyLoader } from "./proxy.ts";
 import { ReplaceableDataPlane } from "./replaceable-data-plane.ts";
-import { createContainerKeeper, createWorkerStarter, describeNode } from "./start-worker.ts";
+import { createContainerKeeper, createStateBackupReader, createWorkerStarter, describeNode } from "./start-worker.ts";
 
 export interface Daemon {
   /**
@@ -103,7 +103,8 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
     describe: () => describeHost().catch(() => undefined),
     cleanUp: () => dataplane.replace(),
   });
-  const api = createApi({ node, engineSocket, version, log, clock: realClock });
+  const readStateBackup = createStateBackupReader(sharedOptions);
+  const api = createApi({ node, engineSocket, version, log, clock: realClock, readStateBackup });
   parts.api = api;
   await hostCheck;
   const extraSockets = getExtraSocketPaths(settings);

@@ -19,13 +19,17 @@ const path = "/skein/v1/backups/targets";
  * Credentials are read from files or environment variables, so that they never appear in the process list or the shell
  * history.
  */
-const settingFlags = {
+export const credentialFlags = {
   "access-key-id": stringFlag("S3 access key ID"),
   "secret-key-file": stringFlag("File with the S3 secret access key"),
   region: stringFlag("S3 region"),
   "ca-cert": stringFlag("CA certificate file, if the S3 server uses a private CA"),
   "ssh-key": stringFlag("SSH private key file for SFTP (must not have a passphrase)"),
   "known-hosts": stringFlag("File in known_hosts format that contains the SFTP server's host key"),
+};
+
+const settingFlags = {
+  ...credentialFlags,
   default: boolFlag("Back up all services that name no target to this target (the first target is the default)"),
   "cluster-schedule": stringFlag(
     'Cron schedule in UTC for backups of the cluster state, or "off" (the default target has "@daily")',
@@ -57,21 +61,9 @@ export const add = command({
   flags: { ...settingFlags, "key-file": stringFlag("File with the encryption key to use (AGE-SECRET-KEY-…)") },
   arguments: { min: 2, max: 2 },
   run: async (context, values, [name = "", url = ""]) => {
-    const { api, terminal, environment, directory } = context;
-    const { Credentials, ...settings } = readSettings(values, context);
-    const defaults = url.startsWith("s3:") && {
-      ...optionalField("AccessKeyId", environment["AWS_ACCESS_KEY_ID"]),
-      ...optionalField("SecretAccessKey", environment["AWS_SECRET_ACCESS_KEY"]),
-    };
-    const credentials = { ...defaults, ...Credentials };
-    if (defaults && !(credentials.AccessKeyId && credentials.SecretAccessKey))
-      throw new CliError(
-        "an S3 target needs keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use --access-key-id and --secret-key-file",
-      );
-    if (url.startsWith("sftp:") && !(credentials.SshKey && credentials.KnownHosts))
-      throw new CliError(
-        'an SFTP target needs --ssh-key and --known-hosts: run "ssh-keyscan HOST" to get the host key',
-      );
+    const { api, terminal, directory } = context;
+    const settings = readSettings(values, context);
+    const credentials = readNewCredentials(url, values, context);
     const keyFile = values["key-file"];
     const key =
       keyFile === undefined
@@ -192,7 +184,30 @@ export const remove = command({
     removeEach(context, names, (name) => context.api.delete(`${path}/${encodeURIComponent(name)}`)),
 });
 
-function readSettings(values: FlagValues<typeof settingFlags>, { directory }: Context): TargetRequest {
+type Credentials = NonNullable<TargetRequest["Credentials"]>;
+
+/** Throws unless the flags and the environment have all credentials that the URL needs. */
+export function readNewCredentials(
+  url: string,
+  values: FlagValues<typeof credentialFlags>,
+  context: Context,
+): Credentials {
+  const { environment } = context;
+  const defaults = url.startsWith("s3:") && {
+    ...optionalField("AccessKeyId", environment["AWS_ACCESS_KEY_ID"]),
+    ...optionalField("SecretAccessKey", environment["AWS_SECRET_ACCESS_KEY"]),
+  };
+  const credentials = { ...defaults, ...readCredentials(values, context) };
+  if (defaults && !(credentials.AccessKeyId && credentials.SecretAccessKey))
+    throw new CliError(
+      "an S3 target needs keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use --access-key-id and --secret-key-file",
+    );
+  if (url.startsWith("sftp:") && !(credentials.SshKey && credentials.KnownHosts))
+    throw new CliError('an SFTP target needs --ssh-key and --known-hosts: run "ssh-keyscan HOST" to get the host key');
+  return credentials;
+}
+
+function readCredentials(values: FlagValues<typeof credentialFlags>, { directory }: Context): Credentials {
   const readFlagFile = (flag: "secret-key-file" | "ca-cert" | "ssh-key" | "known-hosts"): string | undefined => {
     const file = values[flag];
     try {
@@ -201,7 +216,7 @@ function readSettings(values: FlagValues<typeof settingFlags>, { directory }: Co
       throw new CliError(`failed to read --${flag} ${file}: ${getErrorMessage(error)}`);
     }
   };
-  const credentials = {
+  return {
     ...optionalField("AccessKeyId", values["access-key-id"]),
     ...optionalField("SecretAccessKey", readFlagFile("secret-key-file")),
     ...optionalField("Region", values.region),
@@ -209,6 +224,10 @@ function readSettings(values: FlagValues<typeof settingFlags>, { directory }: Co
     ...optionalField("SshKey", readFlagFile("ssh-key")),
     ...optionalField("KnownHosts", readFlagFile("known-hosts")),
   };
+}
+
+function readSettings(values: FlagValues<typeof settingFlags>, context: Context): TargetRequest {
+  const credentials = readCredentials(values, context);
   return {
     ...(Object.keys(credentials).length > 0 && { Credentials: credentials }),
     ...optionalField("Default", values.default),

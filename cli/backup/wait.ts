@@ -68,7 +68,7 @@ function formatProgress(run: RunSummary): string {
   return `${formatRunTarget(run)}: ${Message}${Bytes ? ` (${formatBytes(Bytes)}${total})` : ""}`;
 }
 
-function formatResult(run: RunSummary): string {
+export function formatResult(run: RunSummary): string {
   const { ID, Kind, Backup, Hostname, Bytes, AddedBytes, DowntimeMs, PreviousVolumes = [] } = run;
   if (Kind === "prune") return `${formatRunTarget(run)}: the expired backups are removed`;
   const details = [

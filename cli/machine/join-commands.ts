@@ -1,5 +1,7 @@
 import { CliError } from "../../client/error.ts";
 import { parseKeyValues } from "../../client/text/strings.ts";
+import { readTargetKey } from "../backup/password.ts";
+import { credentialFlags, readNewCredentials } from "../backup/target.ts";
 import { type Context, command } from "../command.ts";
 import { findDockerWarning } from "../context/docker-support.ts";
 import { hasContext, readSshContext, useContext, writeSshContext } from "../context/store.ts";
@@ -12,6 +14,7 @@ import { applyJoin, runDoctor } from "./join.ts";
 import { formatJoinPlan, type JoinRequest, planJoin } from "./join-plan.ts";
 import { toNodeApi } from "./node-api.ts";
 import { packageFlag, selectPackageSource, versionFlag } from "./package-source.ts";
+import { finishRebuild, type RebuildRequest } from "./rebuild.ts";
 import { scripts } from "./scripts.ts";
 import { createSession, dryRunFlag, printTable, runForAllItems, runWithErrorHint } from "./session.ts";
 
@@ -26,15 +29,28 @@ const joinFlags = {
   "dry-run": dryRunFlag,
 };
 
+const rebuildFlags = {
+  restore: stringFlag("URL of a backup target from which to restore a lost cluster with all its data"),
+  "key-file": stringFlag("File with the encryption key of that target"),
+  backup: stringFlag("ID of the backup of the cluster state to restore (default: the newest backup)"),
+  resume: boolFlag("Start the restored services, and resume backups. Never use this in a drill"),
+  ...credentialFlags,
+};
+
 export const init = command({
   usage: "machine init [OPTIONS] [USER@]HOST [[USER@]HOST...]",
   summary: "Create a cluster on one or more servers",
   about:
     "Check the servers over SSH, install Docker Engine and Skein, and join the servers into a new cluster. Then save the cluster as the " +
-    "current context, and run 'skein doctor'. The user must be root or be allowed to use sudo. If the command is interrupted, run it again.",
+    "current context, and run 'skein doctor'. The user must be root or be allowed to use sudo. If the command is interrupted, run it again. " +
+    "With --restore, rebuild a lost cluster from its backups instead. Its services stay stopped unless you add --resume.",
   examples: [
     ["skein machine init --no-vote ops@m1 ops@m2", "Create a cluster on two servers"],
     ["skein machine init --name prod ops@m1 ops@m2 ops@m3 ops@w1", "Create a cluster with three managers and a worker"],
+    [
+      "skein machine init --restore s3:https://s3.example.com/backups --key-file backup.key --resume ops@m1",
+      "Rebuild a lost cluster",
+    ],
   ],
   next: "skein stack deploy -c compose.yml NAME",
   flags: {
@@ -43,6 +59,7 @@ export const init = command({
     "no-vote": boolFlag("Make the second host a manager without a vote (recommended for two servers)"),
     version: versionFlag,
     ...joinFlags,
+    ...rebuildFlags,
   },
   arguments: { min: 1 },
   run: async (context, values, targets) => {
@@ -69,9 +86,24 @@ export const init = command({
             `the context "${name}" belongs to another cluster. Choose another name with --name, or add hosts to that cluster with \`skein machine add\``,
           ]
         : [];
-    return join(context, values, addresses, { managerCount, noVote, cluster: undefined, problems }, name);
+    const rebuild = readRebuildRequest(context, values);
+    return join(context, values, addresses, { managerCount, noVote, cluster: undefined, problems, rebuild }, name);
   },
 });
+
+function readRebuildRequest(context: Context, values: FlagValues<typeof rebuildFlags>): RebuildRequest | undefined {
+  const { restore: URL, "key-file": keyFile, backup: backupId, resume } = values;
+  if (URL === undefined) {
+    const [flag] = Object.entries(values).find(([name, value]) => name in rebuildFlags && value !== undefined) ?? [];
+    if (flag !== undefined) throw new CliError(`--${flag} requires --restore`, 125);
+    return undefined;
+  }
+  if (keyFile === undefined)
+    throw new CliError("--restore requires --key-file, with the key of the backup target", 125);
+  const Credentials = readNewCredentials(URL, values, context);
+  const target = { URL, Key: readTargetKey(keyFile, context.directory), Credentials };
+  return { target, backupId, resumes: resume === true };
+}
 
 export const add = command({
   usage: "machine add [OPTIONS] [USER@]HOST [[USER@]HOST...]",
@@ -104,7 +136,7 @@ async function join(
   context: Context,
   values: FlagValues<typeof joinFlags> & { readonly version?: string | undefined },
   addresses: readonly SshAddress[],
-  request: Pick<JoinRequest, "managerCount" | "noVote" | "cluster" | "problems">,
+  request: Pick<JoinRequest, "managerCount" | "noVote" | "cluster" | "problems" | "rebuild">,
   contextName: string | undefined,
 ): Promise<number> {
   const session = createSession(context);
@@ -144,6 +176,7 @@ async function join(
         session.log(`The current context "${contextName}" connects ${clients} to ${targets}`);
         if (dockerWarning !== undefined) context.terminal.warn(dockerWarning);
       }
+      if (plan.rebuild !== undefined) await finishRebuild(session, cluster, plan.rebuild);
       session.log("Running skein doctor");
       return runDoctor(cluster);
     },

@@ -1,5 +1,6 @@
 import { isOlderMinor } from "../../base/supported-versions.ts";
 import { findNoVoteProblem } from "../../base/voter-label.ts";
+import { CliError } from "../../client/error.ts";
 import type { Node, Swarm } from "../../model/api/responses.ts";
 import {
   chooseAddresses,
@@ -17,6 +18,7 @@ import { createNodeApi, type NodeApi } from "./node-api.ts";
 import { describePackage, type PackageCatalog } from "./package.ts";
 import { type PackageSource, resolvePackages } from "./package-source.ts";
 import { describeEvenManagerCount, hasNoVoteLabel } from "./quorum.ts";
+import { type RebuildRequest, readRebuildStatus } from "./rebuild.ts";
 import { getCliMessage } from "./session.ts";
 
 export interface JoinRequest {
@@ -34,6 +36,8 @@ export interface JoinRequest {
   readonly subnet: Subnet | undefined;
   /** Whether to encrypt cluster traffic. By default, the managers decide. */
   readonly encrypt: boolean | undefined;
+  /** Set if the cluster is restored from a backup target. */
+  readonly rebuild?: RebuildRequest | undefined;
   /** Problems that the caller has already found. They are reported together with the problems found on the hosts. */
   readonly problems: readonly string[];
 }
@@ -56,17 +60,18 @@ export interface JoinPlan {
   readonly encrypt: boolean | undefined;
   readonly needsWireguard: boolean;
   readonly notes: readonly string[];
+  readonly rebuild: RebuildRequest | undefined;
 }
 
 /** Checks all hosts without changing anything. Throws a single error that lists every problem. */
 export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
-  const { hosts, subnet } = request;
+  const { hosts, subnet, rebuild } = request;
   const { machines, problems: loginProblems } = await inspectHosts(hosts);
   const problems = [...request.problems, ...loginProblems];
   const first = machines.find(({ host }) => host === hosts[0]);
   const hasCreatedCluster = first !== undefined && first.status?.Node.Role === "manager";
   const cluster = request.cluster ?? (hasCreatedCluster ? createNodeApi(first.host) : undefined);
-  const state = cluster === undefined ? undefined : await readCluster(cluster).catch(getCliMessage);
+  const state = cluster === undefined ? undefined : await readCluster(cluster, rebuild).catch(getCliMessage);
   if (typeof state === "string") problems.push(`failed to read the cluster's state: ${state}`);
   const { nodes = [], swarm } = (typeof state === "string" ? undefined : state) ?? {};
   // If the first manager is unavailable, it is impossible to check the cluster membership and addresses of the other
@@ -153,11 +158,19 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
       ? undefined
       : describeEvenManagerCount(managerCount, nonVoter !== undefined || nodes.some(hasNoVoteLabel)),
   ];
-  return { steps, cluster, catalog, encrypt, needsWireguard, notes: notes.filter((note) => note !== undefined) };
+  return {
+    steps,
+    cluster,
+    catalog,
+    encrypt,
+    needsWireguard,
+    rebuild,
+    notes: notes.filter((note) => note !== undefined),
+  };
 }
 
 /** Formats the plan as table rows with tab-separated columns. */
-export function formatJoinPlan({ steps, cluster, catalog }: JoinPlan): readonly string[] {
+export function formatJoinPlan({ steps, cluster, catalog, rebuild }: JoinPlan): readonly string[] {
   const rows = steps.map(({ machine: { host, facts }, role, noVote, address, node }, index) => {
     const found = catalog.get(facts.architecture);
     const actions =
@@ -165,7 +178,7 @@ export function formatJoinPlan({ steps, cluster, catalog }: JoinPlan): readonly 
         ? [
             facts.engineVersion === "" && "install Docker Engine",
             found !== undefined && found.build !== facts.build && `install ${describePackage(found)}`,
-            cluster === undefined && index === 0 ? "create the cluster" : "join",
+            cluster === undefined && index === 0 ? `${rebuild ? "restore" : "create"} the cluster` : "join",
           ]
         : [
             node.Spec.Role !== role
@@ -189,8 +202,17 @@ export function listManagerAddresses(nodes: readonly Node[]): readonly Destinati
   return nodes.filter(isReachable).map((node) => parseDestination(node.ManagerStatus?.Addr ?? ""));
 }
 
-async function readCluster(api: NodeApi): Promise<{ readonly nodes: readonly Node[]; readonly swarm: Swarm }> {
-  return { nodes: await listNodes(api), swarm: await api.get<Swarm>("/swarm") };
+/** A rebuild replaces the lost nodes, so their hostnames and addresses are free. */
+async function readCluster(
+  api: NodeApi,
+  rebuild: RebuildRequest | undefined,
+): Promise<{ readonly nodes: readonly Node[]; readonly swarm: Swarm }> {
+  const { InProgress = true, PreviousNodes = [] } = rebuild ? await readRebuildStatus(api) : {};
+  if (!InProgress) throw new CliError("the first host already has a cluster, which --restore never replaces");
+  const nodes = (await listNodes(api)).filter(
+    ({ ID, Status }) => !PreviousNodes.includes(ID) || Status.State === "ready",
+  );
+  return { nodes, swarm: await api.get<Swarm>("/swarm") };
 }
 
 /** Returns the leader's version, because the nodes can have two versions during an upgrade. */

@@ -154,3 +154,36 @@ test("adds a second server as a non-voter, and warns if it would get a vote", as
   expect(await join(fleet, "b", { packages, cluster, noVote: true })).toEqual([]);
   expect(fleet.server("b")).toMatchObject({ role: "manager", labels: { "skein.voter": "false" } });
 });
+
+const rebuild = {
+  target: { URL: "/mnt/backups", Key: "AGE-SECRET-KEY-1", Credentials: {} },
+  backupId: undefined,
+  resumes: false,
+};
+
+test("restores the state on the first host instead of creating a cluster, and joins the other hosts", async () => {
+  const fleet = new FakeFleet("a b");
+  await join(fleet, "a b", { rebuild });
+  expect(fleet.events.filter((event) => /^(init|join|rebuild)/.test(event))).toEqual([
+    "rebuild a",
+    "join b worker 10.0.0.2:2377",
+  ]);
+  expect(fleet.arguments.join()).not.toContain("AGE-SECRET-KEY");
+});
+
+test("never restores over a running cluster", async () => {
+  const fleet = new FakeFleet("m1");
+  fleet.respond = (route) => (route === "GET /skein/v1/rebuild" ? { InProgress: false } : undefined);
+  await expect(join(fleet, "m1", { rebuild })).rejects.toThrow("already has a cluster");
+  expect(fleet.events).toEqual([]);
+});
+
+test("continues a restore with a host that has the hostname of a lost node", async () => {
+  const fleet = new FakeFleet("m1 w1 b");
+  fleet.server("w1").isOff = true;
+  fleet.server("b").facts = { hostname: "w1" };
+  const status = { InProgress: true, PreviousNodes: ["w1"] };
+  fleet.respond = (route) => (route === "GET /skein/v1/rebuild" ? status : undefined);
+  await join(fleet, "m1 b", { rebuild });
+  expect(listJoins(fleet)).toEqual(["join b worker 10.0.0.3:2377"]);
+});

@@ -20,6 +20,7 @@ import { installSkein } from "./install.ts";
 import { type JoinPlan, type JoinStep, listManagerAddresses } from "./join-plan.ts";
 import { createNodeApi, type NodeApi } from "./node-api.ts";
 import { hasNoVoteLabel } from "./quorum.ts";
+import { restoreState } from "./rebuild.ts";
 import { runForAllItems, type Session, waitUntil } from "./session.ts";
 
 const startTimeoutMs = 120_000;
@@ -30,7 +31,9 @@ export async function applyJoin(
   plan: JoinPlan,
   labels: Readonly<Record<string, string>>,
 ): Promise<NodeApi> {
-  const { steps, catalog, encrypt, needsWireguard } = plan;
+  const { steps, catalog, encrypt, rebuild } = plan;
+  // The restored settings are not known yet, and may require encryption.
+  const needsWireguard = plan.needsWireguard || (rebuild !== undefined && encrypt !== false);
   await runForAllItems(
     steps.filter(({ node }) => node === undefined),
     async ({ machine }) => {
@@ -42,7 +45,7 @@ export async function applyJoin(
     },
   );
   const cluster = plan.cluster ?? (await createCluster(session, plan));
-  if (plan.cluster !== undefined && encrypt !== undefined) await setEncryption(cluster, encrypt);
+  if ((plan.cluster ?? rebuild) !== undefined && encrypt !== undefined) await setEncryption(cluster, encrypt);
   const ids = new Set<string>();
   const join = async (step: JoinStep): Promise<void> => {
     const id = await joinHost(session, cluster, step);
@@ -83,9 +86,10 @@ export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = [
   return (await cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })).Findings;
 }
 
-async function createCluster(session: Session, { steps: [first], encrypt }: JoinPlan): Promise<NodeApi> {
+async function createCluster(session: Session, { steps: [first], encrypt, rebuild }: JoinPlan): Promise<NodeApi> {
   if (first === undefined) throw new CliError("specify at least one host");
   const api = createNodeApi(first.machine.host);
+  if (rebuild !== undefined) return await restoreState(session, api, rebuild, getAddressFields(first)).then(() => api);
   const Spec = { ...emptySwarmSpec, Labels: encrypt === undefined ? null : { "skein.encrypt": `${encrypt}` } };
   await api.post("/swarm/init", { ...getAddressFields(first), Spec });
   session.log(`${first.machine.facts.hostname}: created the cluster`);

@@ -14,6 +14,7 @@ export const resume = command({
   about:
     "Confirm a restore and resume scheduled jobs, backups and certificate orders. A restore suspends them, so that a test restore cannot send email, overwrite backups or use up rate limits. " +
     "Do not run this command in a drill: the previous managers stop their tasks and join this cluster as soon as they can be reached. " +
+    "After 'skein machine init --restore', this command also starts the services. " +
     "Missed runs are handled according to the skein.schedule.misfire label.",
   examples: [
     ["skein swarm resume", "Resume jobs on the restored manager"],

@@ -7,6 +7,7 @@ import { wait } from "../../base/io/wait.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
 import type { Caller } from "../../model/cluster/access.ts";
+import type { StateBackupReader } from "../../model/cluster/backup.ts";
 import { withPreviews } from "../authz/rbac/previews.ts";
 import { requireRole } from "../authz/rbac/routes.ts";
 import { features, loadManagerFeatures } from "../features/registry.ts";
@@ -68,6 +69,7 @@ export interface ApiOptions {
   readonly log: ApiLog;
   readonly clock: Clock;
   readonly random?: Random;
+  readonly readStateBackup?: StateBackupReader;
 }
 
 /**
@@ -102,6 +104,7 @@ export function createApi(options: ApiOptions): Api {
     node,
     engine: createEngine(() => connect(options.engineSocket)),
     version: options.version,
+    readStateBackup: options.readStateBackup,
     cluster: (call: Call) => runClusterRoute(node, findClusterRoute, call),
   };
   const context: LocalContext = { ...baseContext, engines: new EngineRouter(baseContext) };

@@ -248,6 +248,8 @@ export interface JoinRequest {
 
 export interface RestoreRequest extends Omit<JoinRequest, "remoteAddresses" | "token"> {
   readonly header: BackupHeader;
+  /** See `Cluster.rebuild`. */
+  readonly isRebuild?: boolean;
   readonly snapshot: AsyncIterable<Uint8Array>;
 }
 

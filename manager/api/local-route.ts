@@ -1,4 +1,5 @@
 import type { AccessRole } from "../../model/cluster/access.ts";
+import type { StateBackupReader } from "../../model/cluster/backup.ts";
 import type { ApiResponse, Call, ClusterClient } from "./call.ts";
 import type { Engine } from "./engine/engine.ts";
 import type { EngineRouter } from "./engine/router.ts";
@@ -21,4 +22,5 @@ export interface LocalContext extends ClusterClient {
   readonly engines: EngineRouter;
   /** Skein's own version. */
   readonly version: string;
+  readonly readStateBackup?: StateBackupReader | undefined;
 }

@@ -204,3 +204,13 @@ export interface RunSummary {
   /** The volumes that hold the data from before a restore. */
   readonly PreviousVolumes?: readonly string[];
 }
+
+/** The response of `GET /skein/v1/rebuild`. `POST /skein/v1/rebuild` takes the `URL`, `Key` and `Credentials` of a target. */
+export interface RebuildStatus {
+  /** True from `POST /skein/v1/rebuild` until `POST /skein/v1/resume`. */
+  readonly InProgress: boolean;
+  /** The IDs of the nodes in the backup. */
+  readonly PreviousNodes: readonly string[];
+  /** The replicas that wait for their data, with the node that had it. */
+  readonly LostReplicas: readonly { readonly Service: string; readonly Slot: number; readonly NodeID: string }[];
+}

@@ -1,4 +1,5 @@
 import type { ClusterId } from "../../base/id.ts";
+import type { RepositoryAccess } from "../backup/target.ts";
 
 /** The first line of a decrypted backup. The snapshot of the cluster state follows it. */
 export interface BackupHeader {
@@ -11,7 +12,16 @@ export interface BackupHeader {
   readonly skeinVersion: string;
 }
 
-/** The response to `POST /skein/v1/restore`. */
+export interface StateBackupRequest {
+  readonly access: RepositoryAccess;
+  /** An ID or its prefix. The default is the newest backup. */
+  readonly backupId: string | undefined;
+}
+
+/** Returns the encrypted file of a backup of the cluster state in a target. */
+export type StateBackupReader = (request: StateBackupRequest, signal: AbortSignal) => Promise<Uint8Array>;
+
+/** The response to `POST /skein/v1/restore` and `POST /skein/v1/rebuild`. */
 export interface RestoreResult {
   readonly NodeID: string;
   readonly Address: string;

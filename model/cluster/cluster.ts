@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import type { ClusterId, NodeId } from "../../base/id.ts";
+import type { ClusterId, NodeId, ServiceId } from "../../base/id.ts";
 import type { ClusterEncryption } from "../network/encryption.ts";
 import type { ClockJump } from "./clock-jump.ts";
 import type { Generation, ReplacedManager } from "./generation.ts";
@@ -63,6 +63,8 @@ export interface Cluster {
    * jobs are suspended, so that a test restore has no side effects.
    */
   readonly schedulesSuspendedAt?: Instant;
+  /** Set by `machine init --restore`, with the services that it has stopped and the backup's nodes, until `swarm resume`. */
+  readonly rebuild?: { readonly serviceIds: readonly ServiceId[]; readonly nodeIds: readonly NodeId[] };
   /** Set when a backup is restored, and cleared by `swarm resume`. Until then, the cluster may be a drill. */
   readonly restoredAt?: Instant;
   /** Absent until the first recovery. Read this field through `getGeneration`. */

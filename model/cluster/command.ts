@@ -202,6 +202,8 @@ export type CoreCommand =
       readonly node: JoinCommand;
       readonly manager: { readonly raftId: number; readonly address: string };
       readonly backupCreatedAt: string;
+      /** See `Cluster.rebuild`. */
+      readonly isRebuild?: boolean;
     }
   | { readonly kind: "resumeSchedules" }
   | JoinCommand

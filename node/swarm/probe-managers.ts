@@ -28,6 +28,8 @@ export async function probeManagers(manager: Manager | undefined, signal: AbortS
   };
   const cluster = state.cluster();
   const originals = (cluster && mayBeDrill(cluster) && cluster.replacedManagers) || [];
+  // Reinstalled servers can have the addresses of the original managers.
+  const ownAddresses = [manager.options.address, ...members.map(({ address }) => address)];
   const [Others, Originals] = await Promise.all([
     Promise.all(
       members
@@ -42,7 +44,7 @@ export async function probeManagers(manager: Manager | undefined, signal: AbortS
     Promise.all(
       originals
         .filter(
-          ({ nodeId, address }) => address !== manager.options.address && state.node(nodeId)?.status.state !== "ready",
+          ({ nodeId, address }) => !ownAddresses.includes(address) && state.node(nodeId)?.status.state !== "ready",
         )
         .map(({ nodeId, address }) => probe(address, state.node(nodeId))),
     ),

@@ -73,7 +73,7 @@ export async function prepareRestore(
     features,
   };
   const command = { kind: "restoreBackup", node, manager, backupCreatedAt: request.header.createdAt } as const;
-  execute(draft, { ...command, by: "an admin of that node" }, context);
+  execute(draft, { ...command, isRebuild: request.isRebuild === true, by: "an admin of that node" }, context);
   apply(state, { index: state.index + restoreRaftIndexGap, nowMs: context.now, changes: draft.changes() });
   return { identity, store, result };
 }

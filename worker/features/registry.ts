@@ -1,5 +1,7 @@
+import type { StateBackupReader } from "../../model/cluster/backup.ts";
 import type { FeatureHost, WorkerFeature } from "../io/feature.ts";
 import { createBackupsFeature } from "./backups/feature.ts";
+import { readStateBackup } from "./backups/state-reader.ts";
 import { createImagesFeature, type ImagesOptions } from "./images/feature.ts";
 import { createIngressFeature, type IngressOptions } from "./ingress/feature.ts";
 import { createLogsFeature, type LogsOptions } from "./logs/feature.ts";
@@ -22,4 +24,9 @@ export function createFeatures(host: FeatureHost, options: FeatureOptions): read
     createMovesFeature(host),
     createStandbyFeature(host),
   ];
+}
+
+/** Unlike the features, this reader works on a node that is not in a cluster. */
+export function createStateReader(secretDirectory: string): StateBackupReader {
+  return (request, signal) => readStateBackup(request, secretDirectory, signal);
 }

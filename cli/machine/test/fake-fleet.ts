@@ -220,6 +220,11 @@ export class FakeFleet {
       const Node = { State, Role: role ?? null, NodeID: role === undefined ? "" : name };
       return { Node, ...(role === "manager" && (this.#hasQuorum() ? { Cluster: {} } : { ClusterError: "no leader" })) };
     }
+    if (route === "POST /skein/v1/rebuild") {
+      server.role = "manager";
+      this.#record(`rebuild ${name}`);
+      return { BackupCreatedAt: "", Services: 0 };
+    }
     if (route === "GET /skein/v1/upgrade/rollback") return server.rollbackPlan;
     if (route === "POST /swarm/unlock") server.isLocked = body.UnlockKey !== this.unlockKey;
     else if (route === "POST /swarm/leave") this.#record(`leave ${name}`);

@@ -20,6 +20,7 @@ import type { Context } from "../context.ts";
 import { observe } from "../observe.ts";
 import { failUnfinishedReleases } from "../service/held-update.ts";
 import { joinNode, takeOver } from "./node.ts";
+import { beginRebuild, startRebuiltServices } from "./rebuild.ts";
 
 /**
  * Makes a new node the only manager of a cluster that was restored from a backup. The node never reuses the ID of a
@@ -27,18 +28,25 @@ import { joinNode, takeOver } from "./node.ts";
  */
 export function adoptBackup(
   draft: Draft,
-  { node, manager }: { readonly node: JoinCommand; readonly manager: NonNullable<Node["manager"]> },
+  { node, manager, isRebuild }: Omit<Command & { kind: "restoreBackup" }, "kind" | "backupCreatedAt">,
   context: Context,
 ): CommandResult {
   const backupNodes = [...draft.nodes()];
   // Copy the labels of this host's previous node, so that placement constraints still match a rebuilt server.
-  const labels = findPredecessor(node, backupNodes)?.spec.Labels ?? {};
+  // A rebuild copies the labels of all nodes later.
+  const labels = (isRebuild === true ? undefined : findPredecessor(node, backupNodes))?.spec.Labels ?? {};
   joinNode(draft, { ...node, labels }, context);
   const lost = backupNodes.filter(isOrWillBeManager).map(({ id }) => id);
-  draft.put("cluster", { ...getCluster(draft), restoredAt: context.now });
+  draft.put("cluster", { ...omit(getCluster(draft), ["rebuild"]), restoredAt: context.now });
   resumeFromOlderState(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost }, context);
   if (listScheduledJobs(draft).length > 0 || listWorkToSuspend(draft, context.features).length > 0)
     draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
+  if (isRebuild === true)
+    beginRebuild(
+      draft,
+      backupNodes.map(({ id }) => id),
+      context,
+    );
   return { ...done, id: node.nodeId };
 }
 
@@ -104,12 +112,13 @@ export function listWorkToSuspend(view: View, features: Context["features"]): re
 }
 
 /** Confirms that a restore is no drill. The cluster then replaces the cluster that the backup was made of. */
-export function resumeSchedules(draft: Draft, _command: unknown, { now }: Pick<Context, "now">): CommandResult {
+export function resumeSchedules(draft: Draft, _command: unknown, context: Context): CommandResult {
   const cluster = getCluster(draft);
   if (!mayBeDrill(cluster)) return { warnings: ["scheduled jobs are not suspended"] };
   const manager = assertPresent([...draft.nodes()].find(isOrWillBeManager), "a manager");
-  const generation = getNextGeneration(cluster, manager.id, now);
-  draft.put("cluster", { ...omit(cluster, ["schedulesSuspendedAt", "restoredAt"]), generation });
+  const generation = getNextGeneration(cluster, manager.id, context.now);
+  startRebuiltServices(draft, context);
+  draft.put("cluster", { ...omit(cluster, ["schedulesSuspendedAt", "restoredAt", "rebuild"]), generation });
   // The leader then stores these marks again, with the cluster's permanent key.
   for (const copy of [...draft.volumes()])
     if (copy.mark?.isProvisional === true) applyCopyEvent(draft, copy, { kind: "expire-mark" });

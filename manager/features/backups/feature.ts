@@ -1,4 +1,5 @@
 import type { Feature } from "../feature.ts";
+import { localRebuildRoutes, rebuildRoutes } from "./api/rebuild-routes.ts";
 import { backupStatusRoutes } from "./api/status-routes.ts";
 import { backupTargetRoutes } from "./api/target-routes.ts";
 import { findUnprotectedData } from "./covered-services.ts";
@@ -7,7 +8,8 @@ import { findClusterBackupProblems, findServiceBackupProblems } from "./problems
 /** Backups of volumes, and scheduled backups of the cluster state. */
 export const backups: Feature = {
   loadManager: () => import("./manager.ts"),
-  createRoutes: () => [...backupTargetRoutes(), ...backupStatusRoutes()],
+  createRoutes: () => [...backupTargetRoutes(), ...backupStatusRoutes(), ...rebuildRoutes()],
+  createLocalRoutes: localRebuildRoutes,
   findServiceProblems: findServiceBackupProblems,
   problemTables: ["backupSchedule", "backupTarget"],
   findClusterProblems: (view, now) => [

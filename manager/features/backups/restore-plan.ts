@@ -1,5 +1,5 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { precondition } from "../../../base/error.ts";
+import { precondition, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { RestoreJob } from "../../../model/backup/job.ts";
 import { type BackupPart, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
@@ -267,6 +267,16 @@ function getDataState(view: View, replica: Replica): DataState {
   if (lastNodeId === undefined && reachableCopies.length > 0) throw precondition(location.reason);
   const nodeId = reachableCopies.find((copy) => copy.nodeId === lastNodeId)?.nodeId;
   return nodeId === undefined ? { kind: "lost", cause: location.reason } : { kind: "available", nodeId };
+}
+
+/** Also true while the location of the data is undecided, because the task cannot start then either. */
+export function isDataLost(view: View, replica: Replica): boolean {
+  try {
+    return getDataState(view, replica).kind === "lost";
+  } catch (error) {
+    if (error instanceof SkeinError) return true;
+    throw error;
+  }
 }
 
 /** At zero replicas, the locator assigns any copy to any slot. A restore must not replace the copy of another slot. */

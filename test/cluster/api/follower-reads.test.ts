@@ -85,6 +85,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/backups/targets": () => ["/skein/v1/backups/targets"],
   "/skein/v1/backups/runs": () => ["/skein/v1/backups/runs"],
   "/skein/v1/backups/runs/:id": () => ["/skein/v1/backups/runs/none"],
+  "/skein/v1/rebuild": () => ["/skein/v1/rebuild"],
   "/skein/v1/backups/snapshots": () => [],
   "/skein/v1/volumes/:id": () => [],
   "/skein/v1/volumes/:id/export": () => [],

@@ -9,7 +9,12 @@ import { version } from "../../../base/version.ts";
 import { configureGarbageCollector } from "../../../daemon/garbage-collector.ts";
 import { LogHistory } from "../../../daemon/log-history.ts";
 import { createProxyLoader, removeProxy } from "../../../daemon/proxy.ts";
-import { createContainerKeeper, createWorkerStarter, describeNode } from "../../../daemon/start-worker.ts";
+import {
+  createContainerKeeper,
+  createStateBackupReader,
+  createWorkerStarter,
+  describeNode,
+} from "../../../daemon/start-worker.ts";
 import type { ProxyOptions } from "../../../ingress/io/proxy.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
@@ -98,6 +103,11 @@ export class TestCluster {
     this.#customize = customize;
   }
 
+  /** Gives the nodes the addresses that the nodes with the same names had in a cluster that is closed. */
+  inheritAddresses(other: TestCluster): void {
+    for (const [name, port] of other.#ports) this.#ports.set(name, port);
+  }
+
   /** Starts a node. If a stopped node has this name, restarts it with its containers intact. */
   async start(name: string): Promise<TestNode> {
     const port = this.#ports.get(name) ?? (await freePort());
@@ -156,7 +166,8 @@ export class TestCluster {
       defaults: { advertise: `127.0.0.1:${port}`, dataPath: "", listen: `127.0.0.1:${port}` },
       cleanUp: () => Promise.resolve(),
     });
-    const api = createApi({ node, engineSocket, version, log, clock: realClock });
+    const readStateBackup = createStateBackupReader(sharedOptions);
+    const api = createApi({ node, engineSocket, version, log, clock: realClock, readStateBackup });
     parts.api = api;
     await node.resume();
     await api.listen(socket);

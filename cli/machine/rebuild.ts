@@ -1,0 +1,160 @@
+import { omit } from "../../base/collections.ts";
+import { everyLoss } from "../../base/loss-names.ts";
+import { voterLabel } from "../../base/voter-label.ts";
+import { CliError } from "../../client/error.ts";
+import { escapeLine } from "../../client/text/escape.ts";
+import type { Node } from "../../model/api/responses.ts";
+import type { RebuildStatus, RunResponse, RunSummary, TargetRequest, TargetSummary } from "../../model/backup/api.ts";
+import type { RestoreResult } from "../../model/cluster/backup.ts";
+import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
+import { formatResult, runsPath } from "../backup/wait.ts";
+import { addLabels, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
+import type { NodeApi } from "./node-api.ts";
+import { getCliMessage, type Session, waitUntil } from "./session.ts";
+
+/* The steps of `machine init --restore`. Each step can be repeated, so an interrupted command can simply run again. */
+
+export interface RebuildRequest {
+  readonly target: Required<Pick<TargetRequest, "URL" | "Key" | "Credentials">>;
+  /** The ID of a backup of the cluster state. The default is the newest backup. */
+  readonly backupId: string | undefined;
+  /** Confirms that this is no drill. */
+  readonly resumes: boolean;
+}
+
+type LostReplica = RebuildStatus["LostReplicas"][number];
+
+const path = "/skein/v1/rebuild";
+const publicAddressLabel = "skein.public-address";
+const nodeTimeoutMs = 300_000;
+
+export function readRebuildStatus(cluster: NodeApi): Promise<RebuildStatus> {
+  return cluster.get<RebuildStatus>(path);
+}
+
+/** Makes the node the only manager of the restored cluster, with all services stopped. */
+export async function restoreState(
+  session: Session,
+  node: NodeApi,
+  { target, backupId = "" }: RebuildRequest,
+  addresses: { readonly ListenAddr: string; readonly AdvertiseAddr: string },
+): Promise<void> {
+  const query = { listenAddr: addresses.ListenAddr, advertiseAddr: addresses.AdvertiseAddr, backup: backupId };
+  const result = await node.post<RestoreResult>(`${path}?${new URLSearchParams(query)}`, target);
+  const { BackupCreatedAt, Services, PushedImages = 0, Autolock } = result;
+  session.log(`Restored the cluster state from ${BackupCreatedAt} (services: ${Services})`);
+  if (PushedImages > 0)
+    session.log(
+      "Warning: backups do not contain pushed or built images. Push them again, or deploy their stacks again.",
+    );
+  if (Autolock) session.log("Autolock is on. Run `skein swarm unlock-key`, and store the key.");
+}
+
+/** Restores the data of all replicas on the nodes that have joined. Throws if any data is still missing. */
+export async function finishRebuild(session: Session, cluster: NodeApi, request: RebuildRequest): Promise<void> {
+  const { PreviousNodes } = await readRebuildStatus(cluster);
+  const listPrevious = async () => (await listNodes(cluster)).filter(({ ID }) => PreviousNodes.includes(ID));
+  await updateTarget(cluster, request.target);
+  await waitUntil(session, "the previous nodes to be marked as down", nodeTimeoutMs, async () => {
+    const names = (await listPrevious()).filter(({ Status }) => Status.State === "unknown").map(getNodeName);
+    return names.length === 0 ? undefined : `${names.join(", ")} may still connect`;
+  });
+  const lostNodes = (await listPrevious()).filter(({ Status }) => Status.State === "down");
+  const newNodes = (await listNodes(cluster)).filter(({ ID }) => !PreviousNodes.includes(ID));
+  const successors = new Map<string, string>();
+  for (const lost of lostNodes) {
+    const node = newNodes.find((each) => getNodeName(each) === getNodeName(lost));
+    if (node === undefined) continue;
+    successors.set(lost.ID, node.ID);
+    await inheritLabels(cluster, node, lost);
+  }
+  const failures = await recoverReplicas(session, cluster, successors);
+  if (failures.length > 0) throw new CliError(`The data of these replicas is not restored:\n${failures.join("\n")}`);
+  // The leader's gate would warn that these nodes take their standby copies with them.
+  for (const { ID } of lostNodes) await cluster.delete(`/nodes/${ID}?force=true&accept=${everyLoss}`);
+  if (request.resumes) return await resume(session, cluster);
+  session.log("The data of all replicas is restored, and all services are stopped.");
+  session.log("After a real loss, run `skein swarm resume`, which starts the services and resumes the backups.");
+  session.log(
+    "In a drill, never run that command. Start only what is safe to run, with `skein service start SERVICE`.",
+  );
+}
+
+/** The backup has the address and the credentials from its own time. */
+async function updateTarget(cluster: NodeApi, { URL, Credentials }: RebuildRequest["target"]): Promise<void> {
+  const targets = await cluster.get<readonly TargetSummary[]>("/skein/v1/backups/targets");
+  const target = targets.find((each) => each.URL === URL.replace(/\/$/, "")) ?? targets.find(({ Default }) => Default);
+  if (target !== undefined) await cluster.post(`/skein/v1/backups/targets/${target.Name}/update`, { URL, Credentials });
+}
+
+/** Constraints can then match the new node. The public address is valid only for a host on the same address. */
+async function inheritLabels(cluster: NodeApi, node: Node, lost: Node): Promise<void> {
+  const labels = omit(lost.Spec.Labels ?? {}, [sshLabel, voterLabel]);
+  await addLabels(cluster, node.ID, { ...labels, ...node.Spec.Labels });
+  if (node.Status.Addr === lost.Status.Addr) return;
+  await updateNode(cluster, node.ID, (spec) =>
+    spec.Labels[publicAddressLabel] === labels[publicAddressLabel]
+      ? { ...spec, Labels: omit(spec.Labels, [publicAddressLabel]) }
+      : spec,
+  );
+}
+
+/** Returns the failures. A replica that shares a volume may have to wait for the replica that has its backup. */
+async function recoverReplicas(
+  session: Session,
+  cluster: NodeApi,
+  successors: ReadonlyMap<string, string>,
+): Promise<readonly string[]> {
+  const getName = ({ Service, Slot }: LostReplica): string => `${Service}.${Slot}`;
+  const [errors, recovered] = [new Map<string, string>(), new Set<string>()];
+  for (;;) {
+    const lost = (await readRebuildStatus(cluster)).LostReplicas;
+    const next = lost.find((replica) => !errors.has(getName(replica)) && !recovered.has(getName(replica)));
+    if (next === undefined)
+      return lost.map(getName).map((name) => escapeLine(`${name}: ${errors.get(name) ?? "its new node has failed"}`));
+    try {
+      await recoverReplica(session, cluster, next, successors.get(next.NodeID));
+      recovered.add(getName(next));
+      errors.clear();
+    } catch (error) {
+      errors.set(getName(next), getCliMessage(error));
+    }
+  }
+}
+
+async function recoverReplica(
+  session: Session,
+  cluster: NodeApi,
+  { Service, Slot }: LostReplica,
+  nodeId: string | undefined,
+): Promise<void> {
+  const start = (body: object) => cluster.post<RunResponse>(`/skein/v1/services/${Service}/recover`, { Slot, ...body });
+  const [running] = (await cluster.get<readonly RunSummary[]>(`${runsPath}?service=${Service}`)).filter(
+    (run) => run.Kind === "recover" && run.Slot === Slot && run.EndedAt === undefined,
+  );
+  // If the node with the same hostname cannot receive the data, the leader chooses a node, or reports why none can.
+  const { Runs, Warnings } = running
+    ? { Runs: [running.ID], Warnings: [] }
+    : await start({ Node: nodeId }).catch(() => start({}));
+  const readRun = () => cluster.get<RunSummary>(`${runsPath}/${Runs[0]}`);
+  await waitUntil(session, `the data of ${Service}.${Slot}`, Number.POSITIVE_INFINITY, async () => {
+    const { EndedAt, Message = "queued" } = await readRun();
+    return EndedAt === undefined ? Message : undefined;
+  });
+  const run = await readRun();
+  if (run.State === "failed") throw new CliError(run.Error ?? "the recovery failed");
+  session.log(escapeLine(formatResult(run)));
+  for (const warning of [...Warnings, ...(run.Warnings ?? [])])
+    session.log(escapeLine(`Warning: ${Service}.${Slot}: ${warning}`));
+}
+
+async function resume(session: Session, cluster: NodeApi): Promise<void> {
+  const { Originals } = await cluster.get<ManagerProbe>("/skein/v1/managers");
+  const running = Originals.filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
+  if (running.length > 0)
+    throw new CliError(
+      `The data is restored, but no service was started, because the original cluster is still running at ${running.join(", ")}. In a drill, omit --resume. Otherwise, stop the original managers.`,
+    );
+  await cluster.post("/skein/v1/resume");
+  session.log("The data of all replicas is restored. The services are starting, and backups have resumed.");
+}
