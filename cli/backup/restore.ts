@@ -23,7 +23,7 @@ export const restore = command({
   about:
     "Restore a backup into new volumes while the service keeps running. Then stop the task, switch it to the restored data, and " +
     "start it again. Volumes that are not in the backup are not changed. The previous data is kept in volumes named VOLUME.before-RUN, until you remove them. " +
-    "A dump of a service with a primary check is instead loaded into the running primary, and the previous data is not kept.",
+    "A dump of a service with a primary check is instead loaded into the running primary, after a backup of the current data.",
   examples: [
     ["skein backup restore shop_db", "Restore the newest backup"],
     [
@@ -32,10 +32,21 @@ export const restore = command({
     ],
   ],
   next: "check the data, and then remove the previous volumes with 'skein volume rm', or return to them with 'skein volume revert'",
-  flags: restoreFlags,
+  flags: {
+    ...restoreFlags,
+    "skip-backup": boolFlag("Load a dump into a primary without backing up its current data first"),
+  },
   arguments: { min: 1, max: 1 },
   run: (context, values, [service = ""]) =>
-    restoreService(context, { service, action: "restore", request: toRunRequest(values) }, values),
+    restoreService(
+      context,
+      {
+        service,
+        action: "restore",
+        request: { ...toRunRequest(values), ...optionalField("SkipBackup", values["skip-backup"]) },
+      },
+      values,
+    ),
 });
 
 const recoverUsage = "service recover --from-backup [OPTIONS] SERVICE";
@@ -115,11 +126,12 @@ function formatPlan({
   Volumes,
   Abandons,
   Primary,
+  BacksUpFirst,
 }: NonNullable<RunResponse["Plan"]>): string {
   const age = formatApproximateDuration(AgeSeconds * 1_000).toLowerCase();
   const summary = `Backup ${Backup.ID} was made at ${Backup.CreatedAt}, so its data is ${age} old.`;
   if (Primary !== undefined)
-    return `${summary}\nThe restore command writes the dump into the live database of the primary, ${Primary} on ${Hostname}. The current data is not kept.\n`;
+    return `${summary}\nThe restore command writes the dump into the live database of the primary, ${Primary} on ${Hostname}. The current data is ${BacksUpFirst ? "backed up first" : "not kept"}.\n`;
   const lines = [
     summary,
     `The backup contains ${Backup.Snapshots.map(({ Volume }) => (Volume === undefined ? "a dump" : `volume ${Volume}`)).join(", ")}.`,

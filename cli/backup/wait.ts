@@ -80,7 +80,7 @@ export function formatResult(run: RunSummary): string {
     Kind === "backup"
       ? `backup ${ID} is complete`
       : `backup ${Backup} was ${Kind === "verify" ? "verified" : "restored"} on ${Hostname}`;
-  const previousDataNote =
-    PreviousVolumes.length === 0 ? "" : `; the previous data is kept in ${PreviousVolumes.join(", ")}`;
+  const copies = run.PreviousBackup === undefined ? PreviousVolumes : [`backup ${run.PreviousBackup}`];
+  const previousDataNote = copies.length === 0 ? "" : `; the previous data is kept in ${copies.join(", ")}`;
   return `${formatRunTarget(run)}: ${outcome}${details.length === 0 ? "" : ` (${details.join(", ")})`}${previousDataNote}`;
 }

@@ -9,7 +9,7 @@ import type { TableName, View } from "../../model/cluster/view.ts";
 import type { ChannelAuthorizer } from "../../model/node/channel.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
-import type { Service } from "../../model/service/service.ts";
+import type { ConfiguredService, Service } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { ManagerBackend, NodeBackend } from "../api/backend.ts";
 import type { ClusterRoute } from "../api/call.ts";
@@ -63,6 +63,8 @@ export interface ManagerFeature extends Pick<Feature, "getSpecWarnings">, Outage
   readonly createControllers?: (port: FeaturePort) => readonly Controller[];
   /** Checks a resolved spec against the cluster state before the spec is stored. Throws, or returns warnings. */
   readonly checkService?: (draft: Draft, spec: ServiceSpec, check: ServiceCheck) => readonly string[];
+  /** Called after an update, but not a rollback, has stored a spec that replaces the tasks. */
+  readonly onServiceUpdate?: (draft: Draft, before: ConfiguredService, context: Context) => void;
   /** Returns the warnings of `checkService` that come from measurements. A stack revision reports them as notes. */
   readonly listMeasuredCosts?: (view: View, spec: ServiceSpec, id: ServiceId, now: Instant) => readonly string[];
   /** Returns the warnings of `checkService` that need no attention. A stack revision reports them as notes. */

@@ -146,6 +146,8 @@ export interface RunRequest {
   readonly Node?: string;
   /** For `restore` and `recover`: returns the plan and changes nothing. */
   readonly DryRun?: boolean;
+  /** For `restore`: loads a dump into a primary without backing up the current data first. */
+  readonly SkipBackup?: boolean;
   /**
    * The only field of `POST /skein/v1/services/{id}/prune` and `POST /skein/v1/backups/targets/{name}/prune`. Applies
    * the retention policy to recent and manual backups too.
@@ -168,6 +170,8 @@ export interface RunResponse {
     readonly Abandons: readonly string[];
     /** The name of the running task into which the dump is loaded. No volume is replaced if this is set. */
     readonly Primary?: string;
+    /** Set if the primary's current data is backed up first. */
+    readonly BacksUpFirst?: true;
   };
   readonly Warnings: readonly string[];
 }
@@ -203,6 +207,8 @@ export interface RunSummary {
   readonly DowntimeMs?: number;
   /** The volumes that hold the data from before a restore. */
   readonly PreviousVolumes?: readonly string[];
+  /** The backup that holds the data from before a restore into a primary. */
+  readonly PreviousBackup?: string;
 }
 
 /** The response of `GET /skein/v1/rebuild`. `POST /skein/v1/rebuild` takes the `URL`, `Key` and `Credentials` of a target. */

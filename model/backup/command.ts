@@ -69,6 +69,8 @@ interface RestoreRequest {
   readonly slot: number;
   /** The node to which the data is restored. */
   readonly nodeId: NodeId;
+  /** See `RunRequest.SkipBackup`. */
+  readonly skipsBackup?: true;
   /** The leader only authorizes the request. */
   readonly isDryRun?: true;
 }

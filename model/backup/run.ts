@@ -59,6 +59,14 @@ export interface BackupRun
   readonly volumes: readonly string[];
   /** For a restore: the dump is loaded into the running primary, and `volumes` is empty. */
   readonly loadsIntoPrimary?: true;
+  /** For a restore into a primary: the backup of the current data, which must succeed first. */
+  readonly previousBackupId?: string;
+  /** For a backup: the operation that waits for it. `specVersion` is the version of the service that is backed up. */
+  readonly precedes?:
+    | { readonly kind: "restore" }
+    | { readonly kind: "update"; readonly specVersion: number; readonly until: Instant };
+  /** For a backup: the image of the running task. */
+  readonly image?: string;
   /** The time when the backup run stopped the task. */
   readonly heldAt?: Instant;
   readonly downtimeMs?: number;

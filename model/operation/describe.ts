@@ -13,7 +13,9 @@ export function describeOperations(view: OperationView, service: Service): reado
     const blocker =
       kind === "canary" || kind === "pausedUpdate" || !hasStepThatMayWait(operation)
         ? undefined
-        : getBlocker(findConflict(view, others, { kind, ...(slot !== undefined && { slot }) }));
+        : getBlocker(
+            findConflict(view, others, { kind, ...(id !== undefined && { id }), ...(slot !== undefined && { slot }) }),
+          );
     const subject = slot === undefined ? name : `${name} (replica ${slot})`;
     const fix =
       blocker?.cancelCommand === undefined ? "" : `; to cancel ${blocker.name}, run "${blocker.cancelCommand}"`;

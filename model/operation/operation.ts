@@ -50,6 +50,10 @@ export interface Operation {
   readonly isQueued?: true;
   /** Set while a backup waits for a repository lock, which can take half an hour. */
   readonly isLocked?: true;
+  /** Set on the backup before a new image, which no step of the update may overtake. */
+  readonly precedesUpdate?: true;
+  /** The backup that a restore waits for. */
+  readonly previousBackupId?: string;
   /** The reason why the operation makes no progress, other than another operation. */
   readonly waitingFor?: string;
   /** Set while the operation keeps its replica stopped. */
@@ -188,7 +192,8 @@ function fromSwitch(view: OperationView, { spec }: Service, each: DataSwitch): r
   return [{ kind: "move", name, id, slot, cancelCommand, ...(each.phase === "starting" && { nodeId: to }) }];
 }
 
-function fromRun({ id, kind, slot, state, step, nodeId, waitingFor, isLocked }: BackupRun): DataOperation {
+function fromRun(run: BackupRun): DataOperation {
+  const { id, kind, slot, state, step, nodeId, waitingFor, isLocked, precedes, previousBackupId } = run;
   return {
     kind: kind === "backup" ? "backup" : "restore",
     name: `${kind === "recover" ? "recovery" : kind} ${id}`,
@@ -197,6 +202,8 @@ function fromRun({ id, kind, slot, state, step, nodeId, waitingFor, isLocked }: 
     ...(nodeId !== undefined && { nodeId }),
     ...(waitingFor !== undefined && { waitingFor: waitingFor.replace(/^waiting: /, "") }),
     ...(isLocked && { isLocked }),
+    ...(precedes?.kind === "update" && { precedesUpdate: true }),
+    ...(previousBackupId !== undefined && { previousBackupId }),
     ...(state === "queued" && { isQueued: true }),
     ...(step !== "install" && { cancelCommand: `skein backup cancel ${id}` }),
   };

@@ -99,7 +99,9 @@ export function findConflict(
 }
 
 function decide(view: OperationView, request: Request, operation: Operation): Decision {
-  if (request.id !== undefined && request.id === operation.id) return "run";
+  if (request.id !== undefined && [operation.id, operation.previousBackupId].includes(request.id)) return "run";
+  // This backup has a short deadline, and a dump may come from any replica.
+  if (operation.precedesUpdate === true && (request.kind === "update" || request.kind === "release")) return "wait";
   // Operations on the data of different replicas are independent. The exception is that a service stores only one move.
   const isOtherSlot = request.slot !== undefined && operation.slot !== undefined && request.slot !== operation.slot;
   if (isOtherSlot && !(request.kind === "move" && operation.kind === "move")) return "run";

@@ -1,4 +1,5 @@
 import { omit } from "../../base/collections.ts";
+import { offerBackups } from "../backup/image-backups.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import { listRouteReferences } from "../http/claims.ts";
@@ -55,13 +56,13 @@ type Rule = (target: ServiceSpec) => KeptResult;
 
 /** Returns the spec that a rollback to `target` writes. The result is `target` itself if nothing is kept. */
 export function keepSettings(
-  view: Pick<View, "secrets" | "configs">,
+  view: Pick<View, "secrets" | "configs" | "backupRuns">,
   target: ServiceSpec,
   current: CurrentState,
 ): KeptResult {
   const { requested, data } = current;
   const rules: readonly Rule[] = [
-    (spec) => (data === undefined ? keepNothing(spec) : keepData(spec, data, current)),
+    (spec) => (data === undefined ? keepNothing(spec) : keepData(view, spec, data, current)),
     (spec) => keepSecrets(view, spec, current),
     (spec) => keepConfigs(view, spec, requested),
     (spec) => keepAccess(spec, requested.Labels, current.sharers),
@@ -82,7 +83,12 @@ function keepNothing(spec: ServiceSpec): KeptResult {
   return { spec, kept: [] };
 }
 
-function keepData(target: ServiceSpec, data: ServiceSpec, { images, handedOver }: CurrentState): KeptResult {
+function keepData(
+  view: Pick<View, "backupRuns">,
+  target: ServiceSpec,
+  data: ServiceSpec,
+  { images, handedOver }: CurrentState,
+): KeptResult {
   const [from, to] = [data.TaskTemplate.ContainerSpec, target.TaskTemplate.ContainerSpec];
   const lost = listLostMounts(data, target).filter(({ Source = "" }) => handedOver?.has(Source) !== true);
   const names = lost.map(({ Source = "" }) => formatVolumeName(Source, data)).join(", ");
@@ -90,7 +96,7 @@ function keepData(target: ServiceSpec, data: ServiceSpec, { images, handedOver }
   const isDatabase = isDatabaseService(data) && !isJob(data);
   if (isDatabase && isOlderImage(to.Image, from.Image, images)) {
     const text = `its image ${shortenImage(from.Image)}, because ${shortenImage(to.Image)} may be unable to read its data`;
-    kept.unshift({ kind: "image", text });
+    kept.unshift({ kind: "image", text: `${text}${offerBackups(view, data, to.Image)}` });
   }
   // A database's command and environment variables belong to its version and its directories.
   if (isDatabase && kept.length > 0) return { spec: data, kept };

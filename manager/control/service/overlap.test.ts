@@ -20,7 +20,7 @@ import { createDraft } from "../../store/draft.ts";
 const labels = ["skein.follow=5m", "monitor=60", "label=com.docker.stack.namespace=shop"];
 
 function createCluster({ hasVolumes }) {
-  const cluster = new Simulation();
+  const cluster = new Simulation().skipBackupsBeforeUpdates();
   if (hasVolumes) {
     cluster.deploy(...labels).backUp();
   } else cluster.run({ kind: "createService", spec: serviceSpec("db", [...labels, "replicas=2", "delay=30"]) });

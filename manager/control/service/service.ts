@@ -211,7 +211,9 @@ function replaceSpec(
   const options = { now: context.now, isRetry: isDeploy };
   const next = joinUnfinishedUpdate(draft, service, holdUpdate(draft, service, updated, options), options);
   draft.put("service", withOlderRoutePorts(draft, service, next));
-  return { warnings: keepsTasks ? warnings : [...warnings, ...getWaitWarnings(draft, service)] };
+  if (keepsTasks) return { warnings };
+  for (const feature of context.features) feature.onServiceUpdate?.(draft, service, context);
+  return { warnings: [...warnings, ...getWaitWarnings(draft, service, context)] };
 }
 
 /**
@@ -259,7 +261,7 @@ export function rollBack(
     ...getRolledBackJobFields(service, previousSpec, now),
   };
   draft.put("service", withOlderRoutePorts(draft, service, finalizeManualRollback(service, rolledBack)));
-  return { warnings: [...warnings, ...getWaitWarnings(draft, service)] };
+  return { warnings: [...warnings, ...getWaitWarnings(draft, service, context)] };
 }
 
 /** Returns the version that a rollback to `target` writes. The warnings name the settings that the rollback keeps. */
@@ -282,9 +284,11 @@ export function checkRollback(
 }
 
 /** The docker CLI shows no reason while an update makes no progress, so the response names the reason. */
-function getWaitWarnings(draft: Draft, service: Service): readonly string[] {
+function getWaitWarnings(draft: Draft, service: Service, context: Context): readonly string[] {
   const blocker = findBlocker(draft, service, { kind: "update" });
   if (blocker === undefined || blocker.kind === "release") return [];
+  // A stack revision has a note instead, because --strict must not fail a routine upgrade.
+  if (blocker.precedesUpdate === true && context.execute !== undefined) return [];
   return [`the update of service ${service.spec.Name} is delayed, because ${describeConflict(blocker)}`];
 }
 

@@ -3,6 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { RunKind } from "../../../model/backup/api.ts";
 import type { DumpJob, MountInspection, VolumesJob } from "../../../model/backup/job.ts";
 import { dumpsPrimary } from "../../../model/backup/primary-dump.ts";
+import type { BackupRun } from "../../../model/backup/run.ts";
 import { type BackupDescription, formatTags } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
@@ -29,6 +30,7 @@ import { keepsMinAvailable } from "../../volume/move-checks.ts";
 import { isReader } from "../../volume/sidecars.ts";
 import { locateReplica } from "../../volume/slot-data.ts";
 import { findPrimaryTask } from "./primary.ts";
+import { findTaskVersion } from "./task-version.ts";
 
 /** The reason why a backup or restore cannot start now. */
 export interface BackupObstacle {
@@ -69,6 +71,7 @@ interface BackupInput extends Replica {
   readonly runId: string;
   readonly now: Instant;
   readonly isScheduled?: boolean;
+  readonly precedes?: BackupRun["precedes"];
 }
 
 /**
@@ -94,6 +97,7 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
     image: (running?.spec ?? service.spec.TaskTemplate).ContainerSpec.Image,
     ...(input.isScheduled === true && { isScheduled: true }),
     ...(policy.keep === undefined && { hasDefaultKeep: true }),
+    ...(input.precedes?.kind === "restore" && { precedesRestore: true }),
   };
   const selectedVolumes = selectBackupVolumes(service.spec, listVolumes(view, input, nodeId));
   const inspects = planInspection(view, input, nodeId, selectedVolumes);
@@ -132,7 +136,8 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
   const taskIds = findWriters(view, { nodeId, volumes })
     .filter((task) => isInStack(task, service))
     .map(({ id }) => id);
-  const maxMs = input.isScheduled === true ? policy.maxScheduledPauseMs : policy.maxDowntimeMs;
+  const isAutomatic = input.isScheduled === true || input.precedes !== undefined;
+  const maxMs = isAutomatic ? policy.maxScheduledPauseMs : policy.maxDowntimeMs;
   const pause = taskIds.length > 0 && { pause: { taskIds, maxMs } };
   return { kind: "volumes", volumes, inspects, isExclusive: true, ...pause };
 }
@@ -176,12 +181,7 @@ export function planInspection(
  * for the current version. After a rollback, for example, the task may have privileges that the command's author lacks.
  */
 function findOlderDumpCommand(view: View, service: ConfiguredService, task: Task): string | undefined {
-  const { previousSpec, previousSpecVersion, revisions = [] } = service;
-  const version = [...revisions, { spec: previousSpec, specVersion: previousSpecVersion }].findLast(
-    ({ spec, specVersion }) =>
-      spec !== undefined && specVersion !== undefined && !isOutdated(task, { ...service, spec, specVersion }, view),
-  );
-  return getDumpCommand(version?.spec?.Labels ?? task.serviceLabels);
+  return getDumpCommand(findTaskVersion(view, service, task)?.spec.Labels ?? task.serviceLabels);
 }
 
 export const tooFewTasksError = `too few other tasks are running to stop this task (${minAvailableLabel})`;

@@ -4,6 +4,7 @@ import { type ManagerFeature, rejectNewRisk } from "../feature.ts";
 import { describeUnrestorableDump } from "./ambiguous-dump.ts";
 import { checkRestic } from "./api/doctor.ts";
 import { assignments } from "./assignments.ts";
+import { backUpBeforeUpdate, describeBackupBeforeUpdate } from "./control/backup-first.ts";
 import { commands } from "./control/commands.ts";
 import { requestReadBacks } from "./control/damage.ts";
 import { dropUnfinishedRuns } from "./control/runs.ts";
@@ -31,7 +32,11 @@ export const managerFeature: ManagerFeature = {
     rejectUnknownTarget(draft, spec, service);
     return listPauseWarnings(draft, spec, service?.id);
   },
-  listMeasuredCosts: listPauseWarnings,
+  onServiceUpdate: backUpBeforeUpdate,
+  listMeasuredCosts: (view, spec, id) => [
+    ...listPauseWarnings(view, spec, id),
+    ...describeBackupBeforeUpdate(view, id),
+  ],
   onClusterRestore(draft, now) {
     dropUnfinishedRuns(draft, now);
     requestReadBacks(draft);

@@ -162,6 +162,7 @@ const runRequest = objectSchema<RunRequest>(
     Target: settingField,
     Node: settingField,
     DryRun: flag,
+    SkipBackup: flag,
     IncludeRecent: flag,
   },
   { defaults: {} },

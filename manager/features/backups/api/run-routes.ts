@@ -32,6 +32,7 @@ import { selectRestoreSlot } from "../../../operations/slots.ts";
 import { followsVolumes } from "../../../volume/copies.ts";
 import { findLastNode } from "../../../volume/slot-data.ts";
 import { findRunNode } from "../backup-job.ts";
+import { findAutomaticTarget } from "../control/backup-first.ts";
 import { planLoadJob, rejectMemberRecovery, requirePrimaryTask, selectBackupSlots } from "../primary.ts";
 import {
   checkDestination,
@@ -104,7 +105,7 @@ export async function handleRestore(
   call: Call,
 ): Promise<ApiResponse> {
   const fields = ["Slot", "Backup", "From", "Target", "DryRun"] as const;
-  const request = readRunRequest(call, kind === "recover" ? [...fields, "Node"] : fields);
+  const request = readRunRequest(call, [...fields, kind === "recover" ? "Node" : "SkipBackup"]);
   const service = findRestoredService(manager.view(), call);
   if (kind === "recover") rejectMemberRecovery(service);
   const primary = dumpsPrimary(service.spec) ? requirePrimaryTask(manager.view(), service) : undefined;
@@ -130,6 +131,7 @@ export async function handleRestore(
     repository,
     slot,
     nodeId,
+    ...(request.SkipBackup === true && { skipsBackup: true as const }),
   } as const;
   // Only the leader's transaction can authorize the restore. A caller without permission must not see a plan.
   if (request.DryRun === true && call.caller.role !== "admin")
@@ -142,6 +144,9 @@ export async function handleRestore(
     NodeID: nodeId,
     Hostname: getNodeName(view, nodeId),
     ...effects,
+    ...(primary &&
+      request.SkipBackup !== true &&
+      findAutomaticTarget(view, service) !== undefined && { BacksUpFirst: true }),
   };
   const result = request.DryRun === true ? { warnings } : await submitWithTimeout(manager, command, call.signal);
   const Warnings = [
@@ -304,7 +309,7 @@ function describeRisks(manager: ManagerBackend, { service, slot }: Replica, back
       `only replica ${slot} is restored, and the primary may overwrite its data again: to restore all replicas, back up a dump with ${backupLabel.command}`,
     backup.slot !== slot && `the backup is from replica ${backup.slot}`,
     isDump(backup) &&
-      !(backupLabel.verifyCommand in service.spec.Labels) &&
+      ![backupLabel.verifyCommand, backupLabel.dump].some((label) => label in service.spec.Labels) &&
       `without ${backupLabel.verifyCommand}, Skein cannot check that the application has loaded the dump: check the data afterwards`,
     backup.mode === "live" && "the backup was made while the task was running, so its files may be inconsistent",
     backup.image !== undefined &&

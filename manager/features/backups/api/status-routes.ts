@@ -320,6 +320,7 @@ function toRunSummary(view: View, run: BackupRun): RunSummary {
     AddedBytes: run.addedBytes,
     DowntimeMs: run.downtimeMs,
     PreviousVolumes: run.previousVolumes,
+    PreviousBackup: run.previousBackupId,
   });
 }
 

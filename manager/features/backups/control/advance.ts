@@ -13,6 +13,7 @@ import { isSame } from "../../../../model/service/spec-equality.ts";
 import { hasReplicaStopped, isNodeLost } from "../../../operations/replica.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { findLastNode } from "../../../volume/slot-data.ts";
+import { findBackupFirstError } from "./backup-first.ts";
 import { getDowntimeError, getDowntimeLimit, isStoppedByRun } from "./hold.ts";
 import { findBusyUntil } from "./node-slots.ts";
 import { cancelledError, finishRun, listUnfinishedRuns, recordDelay } from "./runs.ts";
@@ -51,12 +52,13 @@ export function advanceBackups(draft: Draft, context: AdvanceContext): Instant {
     if (run.state === "queued")
       applyOrFailRun(draft, run, context, (nested) => wakeTimes.push(tryStartRun(nested, run, context)));
   }
+  for (const { precedes } of listUnfinishedRuns(draft)) if (precedes?.kind === "update") wakeTimes.push(precedes.until);
   return wakeTimes.reduce((earliest, time) => Math.min(earliest, time));
 }
 
 function tryStartRun(draft: Draft, run: BackupRun, context: AdvanceContext): Instant {
   const { now, leaderId } = context;
-  const error = findFatalError(draft, run);
+  const error = findFatalError(draft, run, now);
   if (error !== undefined) return end(draft, run, now, error);
   const blockingRun = findBlockingRun(draft, run);
   if (blockingRun !== undefined)
@@ -80,7 +82,7 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   const { now, leaderId } = context;
   const { nodeId, step, startedAt = now } = run;
   if (step === "install") return superviseInstall(draft, run, now);
-  const error = findFatalError(draft, run);
+  const error = findFatalError(draft, run, now);
   if (error !== undefined) return end(draft, run, now, error);
   if (run.service === undefined && nodeId !== leaderId && (step === "store" || isNodeLost(draft, nodeId))) {
     startRun(draft, run, leaderId, context);
@@ -126,7 +128,7 @@ function superviseInstall(draft: Draft, run: StartedRun, now: Instant): Instant 
   return end(draft, run, now, `${reason} within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout}): ${outcome}`);
 }
 
-function findFatalError(draft: Draft, run: BackupRun): string | undefined {
+function findFatalError(draft: Draft, run: BackupRun, now: Instant): string | undefined {
   if (isObsolete(draft, run)) return cancelledError;
   if (isRestoreOrRecovery(run) && findReplica(draft, run) === undefined) return "the service was removed";
   const { nodeId } = run.backup?.restorePoint ?? {};
@@ -134,7 +136,8 @@ function findFatalError(draft: Draft, run: BackupRun): string | undefined {
     const isNeeded = run.step !== "stopping" && isNodeLost(draft, nodeId);
     return isNeeded ? `node ${getNodeName(draft, nodeId)}, which has the restore point, is down` : undefined;
   }
-  return draft.backupTarget(run.target) === undefined ? `backup target ${run.target} does not exist` : undefined;
+  if (draft.backupTarget(run.target) === undefined) return `backup target ${run.target} does not exist`;
+  return findBackupFirstError(draft, run, findReplica(draft, run), now);
 }
 
 function end(draft: Draft, run: BackupRun, now: Instant, error: string): Instant {

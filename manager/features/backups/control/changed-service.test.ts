@@ -20,7 +20,7 @@ const listJobs = (simulation: Simulation) => simulation.runs.flatMap(({ job }) =
 
 test("runs the dump command of the version that an outdated task has", () => {
   const simulation = new Simulation().deploy(...dump("old"));
-  simulation.update("image=web:2", ...dump("new"));
+  simulation.skipBackupsBeforeUpdates().update("image=web:2", ...dump("new"));
   simulation.stepUntil(simulation.backUp(), "store");
   expect(listJobs(simulation)).toMatchObject([{ kind: "dump", command: "dump old" }]);
 });
@@ -34,14 +34,14 @@ test.each([
   const [task] = simulation.state.tasks();
   simulation.update("constraint=node.id!=w2");
   simulation.wait(60_000).update(...dump("new"));
-  if (update.length > 0) simulation.update(...update);
+  if (update.length > 0) simulation.skipBackupsBeforeUpdates().update(...update);
   simulation.stepUntil(simulation.backUp(), "store");
   expect(listJobs(simulation)).toMatchObject([{ command: "dump new", taskId: task.id }]);
 });
 
 test("waits for the new task if the outdated task has no dump command", () => {
   const simulation = new Simulation().deploy();
-  simulation.update("image=web:2", ...dump("new"));
+  simulation.skipBackupsBeforeUpdates().update("image=web:2", ...dump("new"));
   simulation.stepUntil(simulation.backUp(), "store");
   const current = [...simulation.state.tasks()].find(({ spec }) => spec.ContainerSpec.Image === "web:2");
   expect(listJobs(simulation)).toMatchObject([{ command: "dump new", taskId: current?.id }]);
@@ -116,7 +116,7 @@ test("counts a volume as used once a task runs, although its node has reported i
 
 /** Starts an update that stays held. Its spec has only the given labels. */
 function holdUpdate(simulation: Simulation, ...options: readonly string[]): void {
-  const { id, meta } = simulation.service;
+  const { id, meta } = simulation.skipBackupsBeforeUpdates().service;
   const spec = serviceSpec("db", ["image=web:2", "skein.canary=1", ...options]);
   simulation.run({ kind: "updateService", id, version: meta.version, spec, registryAuthFrom: "spec", rollback: false });
   expect(isHeld(simulation.settle().service)).toBe(true);

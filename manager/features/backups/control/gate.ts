@@ -19,6 +19,9 @@ export function restoreThroughGate(
   if (command.isDryRun === true || findPreview(draft, Labels) !== undefined) return result;
   const queued = draft.changes().flatMap((change) => (change.table === "backupRun" && change.row) || []);
   const volumes = queued.flatMap((run) => (run.kind === "restore" ? run.volumes : []));
-  passGate(listRestoreLosses(Name, volumes), { command, holder: "none" });
+  const Message = `service ${Name} switches from its current data to the backup, which lacks all later writes`;
+  const keepsCopy = queued.some((run) => run.previousBackupId !== undefined);
+  const losses = listRestoreLosses(Name, volumes).map((loss) => (keepsCopy ? { ...loss, Message } : loss));
+  passGate(losses, { command, holder: "none" });
   return result;
 }

@@ -35,6 +35,13 @@ const operations: Readonly<Record<string, Operation>> = {
   "a backup in pause mode": backUp(),
   "a backup in stop mode": backUp("skein.backup.mode=stop", "restart=none"),
   "a dump": backUp(...dump),
+  "a backup before a new image": {
+    ...backUp(),
+    start: (simulation) => {
+      simulation.update("image=postgres:17");
+      return simulation.runs[0]?.id ?? "";
+    },
+  },
   "a restore": restore("restoreService"),
   "a recovery": restore("recoverService"),
 };
@@ -93,7 +100,8 @@ function checkOutcome(simulation: Simulation, id: string): void {
   expect(hosts).toEqual([hasMoved ? "w2" : "w1"]);
   expect([...state.tasks()].filter(isRunning)).toHaveLength(1);
   if (run.kind === "backup") {
-    if (run.state === "complete") expect(backups.map((backup) => backup.id)).toEqual([id]);
+    if (run.state === "complete") expect(backups.filter((backup) => backup.id === id)).toHaveLength(1);
+    expect(backups.length).toBeLessThanOrEqual(runs.filter(({ kind }) => kind === "backup").length);
     return;
   }
   // Data that was written after the backup has a counter above 1,000. A restore must never delete that data.

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
 import type { NodeId } from "../../../../base/id.ts";
+import { findDefaultBackup } from "../../../../model/backup/stored-backup.ts";
 import { isLive, type Task } from "../../../../model/task/task.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { findServiceBackupProblems } from "../problems.ts";
@@ -75,4 +76,45 @@ test("rejects a restore without a primary, the recovery of one replica, and the 
   expect(() => simulation.restore("restoreService", nodeId)).toThrow("but no task passes the primary check");
   expect(() => simulation.restore("recoverService", nodeId)).toThrow("skein volume forget");
   expect(() => simulation.run({ kind: "backUpService", id: simulation.service.id, slot: 2 })).toThrow("omit --slot");
+});
+
+test("backs up the primary before a restore, and does not select that backup for a repeated restore", () => {
+  const simulation = deploy();
+  const nodeId = setPrimaries(simulation, 2);
+  const good = simulation.backUp();
+  const id = simulation.wait(dayMs / 4).restore("restoreService", nodeId);
+  simulation.stepUntil(id, "restore");
+  expect(simulation.backups.map((backup) => backup.id)).toEqual([simulation.getRun(id).previousBackupId, good]);
+  expect(simulation.settle().getRun(id).state).toBe("complete");
+  expect(findDefaultBackup(simulation.backups, "db", 1, simulation.leader.now)?.id).toBe(good);
+});
+
+test("changes nothing if the backup before a restore fails, unless the user skips that backup", () => {
+  const simulation = deploy();
+  const nodeId = setPrimaries(simulation, 2);
+  simulation.backUp();
+  const id = simulation.settle().restore("restoreService", nodeId);
+  const { previousBackupId = "" } = simulation.getRun(id);
+  simulation.stepUntil(previousBackupId, "store");
+  const jobId = simulation.getRun(previousBackupId).job?.id ?? "";
+  simulation.run({
+    kind: "reportBackupJob",
+    id: previousBackupId,
+    jobId,
+    report: { state: "failed", error: "corrupt" },
+  });
+  expect(simulation.settle().getRun(id).error).toMatch(/^nothing was changed.*--skip-backup.*corrupt/);
+  const request = { target: "offsite", backup: assertPresent(simulation.backups[0], "a backup"), slot: 1, nodeId };
+  const second = simulation.run({ kind: "restoreService", id: simulation.service.id, ...request, skipsBackup: true });
+  expect([simulation.settle().getRun(second.id ?? "").state, simulation.backups.length]).toEqual(["complete", 1]);
+});
+
+test("replaces no member before the primary's dump is complete, if the image is new", () => {
+  const simulation = deploy("image=postgres:16");
+  setPrimaries(simulation, 2);
+  const taskIds = listTasks(simulation.settle()).map(({ id }) => id);
+  simulation.update("image=postgres:17");
+  simulation.stepUntil(simulation.runs[0]?.id ?? "", "commit");
+  expect(listTasks(simulation).map(({ id }) => id)).toEqual(taskIds);
+  expect(simulation.settle().backups).toMatchObject([{ image: "postgres:16" }]);
 });

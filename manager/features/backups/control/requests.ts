@@ -17,6 +17,7 @@ import { formatSlotFlag } from "../../../volume/hints.ts";
 import { findRunNode, planBackupJob } from "../backup-job.ts";
 import { planLoadJob, rejectMemberRecovery, selectBackupSlots } from "../primary.ts";
 import { checkDestination, planRestoreJob } from "../restore-plan.ts";
+import { backUpBeforeRestore } from "./backup-first.ts";
 import { cancelledError, findDuplicateRun, finishRun, listUnfinishedRuns, type NewRun, queueRun } from "./runs.ts";
 import { requireTarget } from "./targets.ts";
 
@@ -94,7 +95,15 @@ export function restoreService(
   if (dumpsPrimary(service.spec)) {
     requireAdmission(draft, service, { kind, slot: primaryDumpSlot });
     planLoadJob(draft, service, backup);
-    const run = { kind, slot: primaryDumpSlot, backup, volumes: [], loadsIntoPrimary: true } as const;
+    const previousBackupId = command.skipsBackup === true ? undefined : backUpBeforeRestore(draft, service, context);
+    const run = {
+      kind,
+      slot: primaryDumpSlot,
+      backup,
+      volumes: [],
+      loadsIntoPrimary: true,
+      ...(previousBackupId !== undefined && { previousBackupId }),
+    } as const;
     return queueRuns(draft, [{ ...getRunSubject(target, service, repository), ...run }], context);
   }
   selectRestoreSlot(draft, service, slot);

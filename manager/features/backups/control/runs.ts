@@ -33,6 +33,7 @@ const maxHistoryRuns = 1_000;
 
 export type NewRun = RunSubject &
   Pick<BackupRun, "kind" | "slot" | "isScheduled" | "includesRecent" | "nodeId" | "backup" | "loadsIntoPrimary"> &
+  Pick<BackupRun, "precedes" | "previousBackupId"> &
   Partial<Pick<BackupRun, "volumes">>;
 
 export function queueRun(draft: Draft, fields: NewRun, context: RunContext): BackupRun {

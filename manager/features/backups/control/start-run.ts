@@ -7,8 +7,9 @@ import { formatTags } from "../../../../model/backup/stored-backup.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
-import { getServingService } from "../../../../model/release/hold.ts";
-import type { Replica } from "../../../operations/replica.ts";
+import { getRequestedService, getServingService } from "../../../../model/release/hold.ts";
+import { isRunning } from "../../../../model/task/task.ts";
+import { listTasks, type Replica } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { type BackupObstacle, findDataNode, findRunNode, planBackupJob, planInspection } from "../backup-job.ts";
@@ -16,6 +17,7 @@ import { findLastBackup, getRepositoryExpectation } from "../known-repositories.
 import { listBackupSlots, planLoadJob } from "../primary.ts";
 import { planRestoreJob } from "../restore-plan.ts";
 import { findBackupCopy } from "../standby-source.ts";
+import { listEarlierVersions } from "../task-version.ts";
 import { findOperationObstacle } from "./hold.ts";
 import { assignJob, listUnfinishedRuns, type RunContext } from "./runs.ts";
 
@@ -29,11 +31,17 @@ export type StartedRun = BackupRun & { readonly nodeId: NodeId };
  * Returns the replica that a run applies to. Returns undefined if the service was removed, or if the run is a backup of
  * the cluster state.
  */
-export function findReplica(view: View, { service: subject, slot }: BackupRun): Replica | undefined {
-  const service = subject && view.service(subject.id);
-  return service === undefined || service.removedAt !== undefined
-    ? undefined
-    : { service: getServingService(service), slot };
+export function findReplica(view: View, { service: subject, slot, precedes }: BackupRun): Replica | undefined {
+  const row = subject && view.service(subject.id);
+  if (row === undefined || row.removedAt !== undefined) return undefined;
+  // The update may also change the volumes and the dump command.
+  const service =
+    precedes?.kind === "update"
+      ? listEarlierVersions(getRequestedService(row)).findLast(
+          ({ specVersion }) => specVersion === precedes.specVersion,
+        )
+      : getServingService(row);
+  return service && { service, slot };
 }
 
 /** Whether the run is obsolete because the service no longer has that replica or that backup target. */
@@ -50,7 +58,8 @@ export function isObsolete(view: View, run: BackupRun): boolean {
 /** Returns the run that must end before this run can start. */
 export function findBlockingRun(draft: Draft, run: BackupRun): BackupRun | undefined {
   return listUnfinishedRuns(draft).find((other) => {
-    if (other.id === run.id) return false;
+    if (other.id === run.id || other.previousBackupId === run.id) return false;
+    if (other.id === run.previousBackupId) return true;
     // A queued restore takes priority over other runs, because the service is usually unavailable until the restore
     // ends.
     return (
@@ -132,17 +141,20 @@ export function startRun(
       runId: run.id,
       now,
       isScheduled: run.isScheduled === true,
+      precedes: run.precedes,
     });
     if ("obstacle" in job) return job;
+    const task = job.kind === "dump" ? draft.task(job.taskId) : listTasks(draft, replica).find(isRunning);
+    const image = task && { image: task.spec.ContainerSpec.Image };
     const copy = findBackupCopy(draft, queued, { replica, from: nodeId, now });
     if (copy !== undefined && "obstacle" in copy) return copy;
     if (copy !== undefined && job.kind === "volumes") {
-      const onStandby = { ...run, nodeId: copy.to, hostname: getNodeName(draft, copy.to) };
+      const onStandby = { ...run, ...image, nodeId: copy.to, hostname: getNodeName(draft, copy.to) };
       const expects = getRepositoryExpectation(draft, onStandby);
       assignJob(draft, onStandby, "store", { kind: "volumes", volumes: job.volumes, standbyId: copy.id, expects });
       return undefined;
     }
-    assignJob(draft, run, policy.mode === "stop" ? "warmUp" : "store", {
+    assignJob(draft, { ...run, ...image }, policy.mode === "stop" ? "warmUp" : "store", {
       ...job,
       expects: getRepositoryExpectation(draft, run),
     });

@@ -136,7 +136,7 @@ interface RestoreEffectsProps {
 function RestoreEffects({
   kind,
   name,
-  plan: { Backup, Volumes, Hostname, AgeSeconds, Abandons, Primary },
+  plan: { Backup, Volumes, Hostname, AgeSeconds, Abandons, Primary, BacksUpFirst },
 }: RestoreEffectsProps): ReactNode {
   if (Primary !== undefined)
     return (
@@ -145,7 +145,8 @@ function RestoreEffects({
           The restore command writes the dump into the live database of <b>{Primary}</b> on {Hostname}.
         </li>
         <li>
-          The backup is <b>{formatTimeSpan(AgeSeconds * 1_000)} old</b>. The current data is not kept.
+          The backup is <b>{formatTimeSpan(AgeSeconds * 1_000)} old</b>. The current data is{" "}
+          {BacksUpFirst ? "backed up first" : "not kept"}.
         </li>
       </ul>
     );

@@ -43,6 +43,7 @@ export class Simulation {
     (error) => assert(false, error.message),
   );
   #wakeAt = never;
+  #skipsBackupsBeforeUpdates = false;
 
   constructor() {
     this.leader.now = Date.parse("2026-03-02T12:00:00Z");
@@ -93,10 +94,18 @@ export class Simulation {
     this.run({ kind: "updateService", ...update, registryAuthFrom: "spec", rollback: false });
   }
 
+  /** Cancels each backup before a new image at once, for tests of the update itself. */
+  skipBackupsBeforeUpdates(): this {
+    this.#skipsBackupsBeforeUpdates = true;
+    return this;
+  }
+
   /** Runs a command, and throws if it fails. */
   run(command: Command): CommandResult {
     const result = assertPresent(this.leader.turn([command]).results[0], "a result");
     if (result instanceof SkeinError) throw result;
+    for (const { id, precedes } of this.#skipsBackupsBeforeUpdates ? [...this.state.unfinishedBackupRuns()] : [])
+      if (precedes?.kind === "update") this.leader.mustRun({ kind: "cancelBackupRun", id });
     return result;
   }
 

@@ -1,0 +1,100 @@
+import { expect, test } from "vitest";
+import { isRunning } from "../../../../model/task/task.ts";
+import { findServiceBackupProblems } from "../problems.ts";
+import { minuteMs, Simulation } from "./test/simulation.ts";
+
+/* Tests the backup before a database gets a new image. */
+
+const deploy = (...options: readonly string[]): Simulation => new Simulation().deploy("image=postgres:16", ...options);
+const listImages = ({ state }: Simulation): readonly string[] =>
+  [...state.tasks()].filter(isRunning).map(({ spec }) => spec.ContainerSpec.Image);
+const dump = ["skein.backup.dump=postgres", "skein.backup.volumes=data"];
+
+test.each([
+  ["the files", [], []],
+  ["the files of a stopped task", ["skein.backup.mode=stop"], []],
+  ["a dump", dump, []],
+  ["the files, although the update adds a dump", [], dump],
+  ["the previous volumes", [], ["volume=data:/data", "volume+=new:/new"]],
+  ["the files before a release command", [], ["skein.release.command=migrate"]],
+])("backs up %s before any task has the new image", (_, options, changes) => {
+  const simulation = deploy(...options);
+  simulation.onStep = () => {
+    const hasNewTask = listImages(simulation).includes("postgres:17");
+    const isStored = simulation.runs.some(({ step, state }) => step === "commit" || state === "complete");
+    expect(hasNewTask && !isStored).toBe(false);
+  };
+  simulation.update("image=postgres:17", ...changes);
+  expect(simulation.wait(minuteMs).backups).toMatchObject([{ image: "postgres:16" }]);
+  expect([...simulation.state.tasks()].map(({ spec }) => spec.ContainerSpec.Image)).toContain("postgres:17");
+});
+
+test("offers that backup in a rollback, which keeps the new image", () => {
+  const simulation = deploy();
+  simulation.update("image=postgres:17");
+  const [backup] = simulation.wait(minuteMs).backups;
+  simulation.backUp();
+  const { id } = simulation.settle().service;
+  expect(simulation.run({ kind: "rollBackService", id }).warnings).toContainEqual(
+    expect.stringContaining(`"skein backup restore --backup ${backup?.id} db"`),
+  );
+  simulation.run({ kind: "rollBackService", id, isExact: true });
+  const restore = simulation.wait(minuteMs).restore("restoreService", "w1", backup);
+  expect([simulation.wait(minuteMs).getRun(restore).state, listImages(simulation)]).toEqual([
+    "complete",
+    ["postgres:16"],
+  ]);
+  expect(simulation.backups).toHaveLength(2);
+});
+
+test.each([
+  ["the image stays", ["env=A=1"]],
+  ["the update turns off backups", ["image=postgres:17", "skein.backup=off"]],
+])("makes no backup if %s", (_, changes) => {
+  const simulation = deploy();
+  simulation.update(...changes);
+  expect(simulation.wait(minuteMs).runs).toEqual([]);
+});
+
+test("makes no backup of a database that does not run", () => {
+  const simulation = deploy();
+  simulation.setStatus("w1", "down");
+  simulation.update("image=postgres:17");
+  expect(simulation.runs).toEqual([]);
+});
+
+/** Starts an update whose backup makes no progress. */
+function stall(): Simulation {
+  const simulation = deploy();
+  simulation.node("w1").work = () => undefined;
+  simulation.update("image=postgres:17");
+  simulation.stepUntil(simulation.runs[0]?.id ?? "", "store");
+  return simulation;
+}
+
+test.each([5 * minuteMs, -60 * minuteMs])(
+  "continues the update, with an alert, when the clock has moved by %i ms",
+  (ms) => {
+    const simulation = stall();
+    simulation.changeLeader(ms);
+    expect(listImages(simulation.settle())).toEqual(["postgres:17"]);
+    const problems = findServiceBackupProblems(simulation.state, simulation.service, simulation.leader.now);
+    expect(problems.map(({ cause }) => cause)).toContainEqual(expect.stringContaining("continued without this backup"));
+  },
+);
+
+test("continues the update at once if the user cancels the backup", () => {
+  const simulation = stall();
+  simulation.run({ kind: "cancelBackupRun", id: simulation.runs[0]?.id ?? "" });
+  expect(listImages(simulation.settle())).toEqual(["postgres:17"]);
+});
+
+test("discards the backup if the task exits, because its replacement may convert the files", () => {
+  const simulation = stall();
+  const [{ id: taskId, nodeId } = expect.unreachable()] = [...simulation.state.tasks()].filter(isRunning);
+  const reports = [{ taskId, state: "failed", timestamp: simulation.leader.now, message: "" } as const];
+  simulation.leader.observe({ kind: "reports", nodeId: nodeId ?? expect.unreachable(), reports });
+  simulation.node("w1").containers.delete(taskId);
+  expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17"]);
+  expect([simulation.runs[0]?.error, simulation.backups]).toEqual([expect.stringContaining("has stopped"), []]);
+});
