@@ -267,6 +267,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Restore a service's volumes from a backup",
         async () => (await import("./backup/restore.ts")).restore,
       ),
+      export: entry(
+        "Write a file, a directory or the dump from a backup to standard output",
+        async () => (await import("./backup/export.ts")).exportBackup,
+      ),
       verify: entry(
         "Test a backup by restoring it into scratch volumes",
         async () => (await import("./backup/run.ts")).verify,

@@ -35,6 +35,17 @@ export type BackupCommand =
       readonly repository?: string;
     }
   | ({ readonly kind: "restoreService" | "recoverService"; readonly id: ServiceId } & RestoreRequest)
+  /** Changes nothing: the leader only authorizes and audits the export. `id` is the name of the backup target. */
+  | {
+      readonly kind: "exportBackup";
+      readonly id: string;
+      readonly repository: string;
+      readonly service: string;
+      readonly backupId: string;
+      /** The volumes whose data the export can contain. */
+      readonly volumes: readonly string[];
+      readonly path?: string;
+    }
   | { readonly kind: "pruneBackups"; readonly id: ServiceId; readonly includesRecent: boolean }
   /** `id` is the name of the backup target. */
   | { readonly kind: "pruneClusterBackups"; readonly id: string; readonly includesRecent: boolean }

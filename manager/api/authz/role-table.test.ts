@@ -58,7 +58,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     HEAD /containers/{}/archive     GET /containers/{}/archive      PUT /containers/{}/archive
     GET /containers/{}/export       GET /containers/{}/changes      GET /images/{}/history
     POST /skein/v1/services/{}/backup    POST /skein/v1/services/{}/verify     POST /skein/v1/services/{}/restore
-    POST /skein/v1/services/{}/recover   POST /skein/v1/backups/runs/{}/cancel
+    POST /skein/v1/services/{}/recover   POST /skein/v1/backups/runs/{}/cancel  GET /skein/v1/backups/export
     POST /skein/v1/images  DELETE /skein/v1/images  POST /skein/v1/images/missing  POST /skein/v1/images/layers
     POST /skein/v1/services/{}/stop      POST /skein/v1/services/{}/start      POST /skein/v1/services/{}/restart
     POST /skein/v1/services/{}/move/preview  POST /skein/v1/services/{}/move      DELETE /skein/v1/services/{}/move

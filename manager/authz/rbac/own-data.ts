@@ -32,7 +32,12 @@ function listAutomaticRollbackTarget({ spec, previousSpec, updateStatus }: Servi
 }
 
 /** Throws unless the caller may back up and restore these volumes through the service. */
-export function requireOwnData(caller: Caller, service: Service, volumes: readonly string[], all: View): void {
+export function requireOwnData(
+  caller: Caller,
+  service: { readonly spec: Pick<Service["spec"], "Name" | "Labels"> },
+  volumes: readonly string[],
+  all: View,
+): void {
   if (caller.stacks === undefined || caller.privileged === true) return;
   const stacks = listStacks(all);
   const preview = findPreview(all, service.spec.Labels);

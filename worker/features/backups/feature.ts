@@ -26,6 +26,7 @@ export function createBackupsFeature(host: FeatureHost): WorkerFeature {
       ...historyExpiryQuery.handle(({ volume, now }) => history.expire(volume, now, host.signal)),
     },
     channelHandlers: {
+      ...runner.channelHandlers,
       [historyChannel]: ({ body }, stream, signal) => {
         // The leader has validated `volume`. The token is only compared.
         const { volume, token } = body as HistoryChannelRequest;

@@ -1,12 +1,13 @@
 import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { getErrorMessage } from "../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import type { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { DirectoryInfo, DirectoryQuery } from "../../../model/backup/directory.ts";
+import { backupExportChannel, type ExportRequest } from "../../../model/backup/export.ts";
 import type {
   BackupJobItem,
   JobPoll,
@@ -27,9 +28,12 @@ import {
   backupUnlockQuery,
 } from "../../../model/parse/node-queries.ts";
 import type { Log } from "../../io/log.ts";
+import type { ChannelHandlers } from "../../io/session/channels.ts";
+import { createCloseSignal } from "../../io/session/operation-channel.ts";
 import { PauseLeases } from "../../io/volumes/pause-leases.ts";
 import { requireLastBackup } from "./checks.ts";
 import type { BackupHost, JobContext, JobResult } from "./context.ts";
+import { exportSnapshot } from "./export.ts";
 import { installVolumes } from "./install-job.ts";
 import { loadDump } from "./load-job.ts";
 import { convertOlderInstall } from "./migration.ts";
@@ -103,6 +107,16 @@ export class BackupRunner {
     ...backupDirectoryQuery.handle((query) => this.#readDirectory(query, (url) => this.#inspectNewTarget(url))),
     ...backupFilesQuery.handle((query) => this.#readDirectory(query, () => readRepositoryFiles(query))),
     ...backupStateQuery.handle(async (chunk) => this.#getUpload(chunk.id).add(chunk)),
+  };
+  readonly channelHandlers: ChannelHandlers = {
+    [backupExportChannel]: async ({ body, isFromManager }, stream, sessionSignal) => {
+      if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only a manager may export a backup" });
+      const request = body as ExportRequest; // The cast is safe because a manager has sent the request.
+      const signal = AbortSignal.any([sessionSignal, createCloseSignal(stream)]);
+      await this.#withRepository(request.repository, { signal }, (repository) =>
+        exportSnapshot(request, repository, stream, signal),
+      );
+    },
   };
   readonly #options: BackupRunnerOptions;
   readonly #store: BackupStore;

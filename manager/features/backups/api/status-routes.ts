@@ -256,7 +256,7 @@ function rejectMissingBackups(view: View, listing: BackupListing, key: string | 
 }
 
 /** Lists the backups of a service, which may have been removed. */
-async function listBackupsOf(
+export async function listBackupsOf(
   manager: ManagerBackend,
   { key, targetName }: { readonly key: string; readonly targetName: string | undefined },
   requester: Pick<Call, "caller" | "signal">,

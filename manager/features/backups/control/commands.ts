@@ -1,8 +1,11 @@
 import type { BackupCommand } from "../../../../model/backup/command.ts";
 import { listBackedUpVolumes } from "../../../../model/backup/stored-backup.ts";
+import { getRepositoryPath } from "../../../../model/backup/target.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { TableName } from "../../../../model/cluster/view.ts";
+import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import { isHostPath } from "../../../../model/volume/data-mount.ts";
 import type { Call } from "../../../api/call.ts";
 import { getIdParameter, parseServiceId, respondOk, respondWithWarningList } from "../../../api/command-route.ts";
 import { requireService } from "../../../authz/rbac/commands.ts";
@@ -16,6 +19,7 @@ import {
 import type { ClusterViews } from "../../../authz/rbac/visible-view.ts";
 import { done } from "../../../control/check.ts";
 import type { AuditRule, CommandTable, RowChange } from "../../../control/commands/definition.ts";
+import { handleExport } from "../api/export-route.ts";
 import { handleRestore, handleVerify, readRunRequest, respondWithRuns } from "../api/run-routes.ts";
 import { findRun } from "../api/status-routes.ts";
 import { handleAddTarget, handleUpdateTarget } from "../api/target-routes.ts";
@@ -154,6 +158,20 @@ export const commands: CommandTable<BackupCommand> = {
     audit: { ...auditAs("service", "service recover"), getDetails: describeRestore },
     apply: restoreService,
   },
+  exportBackup: {
+    routes: [{ method: "GET", path: "/skein/v1/backups/export", role: "deploy", streams: true, handle: handleExport }],
+    access: requireOwnExport,
+    audit: {
+      ...auditAs("backupTarget", "backup export"),
+      getDetails: ({ service, backupId, path }: BackupCommand & { kind: "exportBackup" }) => [
+        `service ${service}`,
+        `backup ${backupId}`,
+        ...(path ? [path] : []),
+      ],
+      isReadOnly: true,
+    },
+    apply: () => done,
+  },
   pruneBackups: {
     routes: [
       {
@@ -239,6 +257,19 @@ function requireOwnBackups(
   requireOwnData(caller, service, volumes, all);
   if (backups.some((backup) => backup.service !== service.spec.Name)) requireUnprivileged(caller, service, all);
   if ("repository" in command) requireOwnRepository(caller, command.repository);
+}
+
+/** The service may have been removed, so the repository determines the stack. */
+function requireOwnExport(
+  { repository, service: Name, volumes }: BackupCommand & { kind: "exportBackup" },
+  caller: Caller,
+  { all }: ClusterViews,
+): void {
+  requireOwnRepository(caller, repository);
+  const stack = caller.stacks?.find((each) => getRepositoryPath("", each) === repository);
+  requireOwnData(caller, { spec: { Name, Labels: stack === undefined ? {} : { [stackLabel]: stack } } }, volumes, all);
+  const hostPath = caller.privileged === true ? undefined : volumes.find(isHostPath);
+  if (hostPath !== undefined) throw permissionError(caller, `permission to read the host path ${hostPath}`);
 }
 
 function requireOwnRun(command: { readonly id: string }, caller: Caller, { visible }: ClusterViews): void {

@@ -29,7 +29,7 @@ export const commandLines: readonly string[] = `
   stack deploy --resolve-image never shop, stack rollback --to 1 shop, stack restart --detach shop, stack stop shop, stack start --detach shop
   secret rotate --detach shop_key next-key, config rotate --detach shop_site next-site
   backup target add --allow-local --skip-check spare $DIR/spare, backup target update --skip-check local, backup target ls
-  backup run --detach shop_db, backup ls shop_db, backup runs, backup verify --detach shop_db, backup prune --detach shop_db
+  backup run --detach shop_db, backup ls shop_db, backup export shop_db, backup runs, backup verify --detach shop_db, backup prune --detach shop_db
   backup restore --detach --yes shop_db, backup cancel none, backup password --key-file key stacks/shop, backup target rm spare
   volume export --node $NODE shop_data, volume use --node $NODE shop_data, volume revert --node $NODE shop_data, volume forget --node $NODE shop_data
   node update --label-add zone=a $NODE, node promote $NODE, node demote $NODE, node failover $NODE, node rm $NODE

@@ -1,0 +1,31 @@
+import { pipeline } from "node:stream/promises";
+import { readChunks } from "../../client/api/api.ts";
+import { CliError } from "../../client/error.ts";
+import { command } from "../command.ts";
+import { backupFlags } from "./run.ts";
+
+const { backup, slot, target } = backupFlags;
+
+export const exportBackup = command({
+  usage: "backup export [OPTIONS] SERVICE [PATH]",
+  summary: "Write a file, a directory or the dump from a backup to standard output",
+  about:
+    "Read from a backup without changing the service, which may have been removed. PATH is an absolute path in the container. " +
+    "A directory is written as a tar archive. Omit PATH for a dump, or for a backup with only one volume. If the command " +
+    "fails, the output is incomplete.",
+  examples: [
+    ["skein backup export shop_db > shop.sql", "Save the newest dump"],
+    ["skein backup export --backup k3v9 shop_web /uploads/logo.png > logo.png", "Get one file from an older backup"],
+    ["skein backup export shop_web /uploads | tar -tvf -", "List the files of a directory"],
+  ],
+  next: "skein backup ls SERVICE",
+  flags: { backup, slot, target },
+  arguments: { min: 1, max: 2 },
+  run: async ({ api, terminal, signal }, values, [service = "", path]) => {
+    if (terminal.isInteractive) throw new CliError("cannot write a backup to a terminal: redirect standard output");
+    const query = { service, path, backup: values.backup, slot: values.slot?.toString(), target: values.target };
+    const content = await api.stream("/skein/v1/backups/export", query, signal);
+    await pipeline(readChunks(content), process.stdout, { end: false });
+    return 0;
+  },
+});
