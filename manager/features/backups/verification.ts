@@ -44,7 +44,8 @@ function isReadFailure({ kind, error = "" }: BackupRun): boolean {
 /** Returns the checks that a new backup needs. restic reuses stored data without reading it, even if it is damaged. */
 export function planCommitChecks(view: View, run: BackupRun): { readsBack?: true; checksRepository?: true } {
   if (isMarkedDamaged(view, run)) return { readsBack: true, checksRepository: true };
-  return mayBeDamaged(view, run) ? { readsBack: true } : {};
+  // The cluster state is small, and has no other verification.
+  return run.service === undefined || mayBeDamaged(view, run) ? { readsBack: true } : {};
 }
 
 function isMarkedDamaged(view: View, { target, repository }: RunSubject): boolean {

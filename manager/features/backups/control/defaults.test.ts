@@ -80,6 +80,16 @@ test("backs up the cluster state under the default retention", () => {
   expect(findBackups(simulation.wait(20 * dayMs).target.snapshots, undefined)).toHaveLength(9);
 });
 
+test("verifies each backup of the cluster state by reading it back", () => {
+  const simulation = new Simulation();
+  const { id = "" } = simulation.run({ kind: "backUpCluster", id: "offsite" });
+  simulation.stepUntil(id, "commit");
+  expect(simulation.getRun(id).job?.spec).toHaveProperty("readsBack", true);
+  expect(simulation.settle().state.backupSchedule("cluster/offsite")?.slots[0]?.lastVerifiedAt).toBe(
+    simulation.leader.now,
+  );
+});
+
 test("makes no target the default in an upgrade when there are several targets", () => {
   const simulation = new Simulation();
   simulation.run({ kind: "addBackupTarget", id: "customer", target: { ...targetSettings, url: "s3:other/b" } });

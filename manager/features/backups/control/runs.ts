@@ -143,6 +143,7 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
     ...(isGoodBackup && outsideData !== undefined && { outsideData }),
     ...(isGoodBackup && repositoryWarning !== undefined && { repositoryWarning }),
     ...(isGoodBackup && localWarning !== undefined && { localWarning }),
+    ...(isGoodBackup && service === undefined && { lastVerifiedAt: now }), // See `planCommitChecks`.
     ...(error === undefined && kind === "verify" && { lastVerifiedAt: now }),
     ...(error === undefined && kind === "verify" && getVerifiedBackup(run, before)),
   };
