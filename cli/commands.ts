@@ -262,7 +262,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         },
       },
       ls: entry("List backups", async () => (await import("./backup/list.ts")).list, ["list"]),
-      run: entry("Back up a service or the cluster state now", async () => (await import("./backup/run.ts")).run),
+      run: entry(
+        "Back up a service, a stack or the cluster state now",
+        async () => (await import("./backup/run.ts")).run,
+      ),
       restore: entry(
         "Restore a service's volumes from a backup",
         async () => (await import("./backup/restore.ts")).restore,

@@ -22,7 +22,7 @@ export function withGate(context: Context, yes: boolean): Context {
     ...context,
     api: {
       ...api,
-      post: (path, options) => send((accept) => api.post(path, { ...options, query: { ...options?.query, accept } })),
+      post: (path, options) => send((accept) => api.post(path, { ...options, query: { accept, ...options?.query } })),
       delete: (path, query) => send((accept) => api.delete(path, { accept, ...query })),
     },
   };

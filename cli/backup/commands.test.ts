@@ -36,7 +36,7 @@ function run(line: string, environment: Readonly<Record<string, string>> = {}): 
 /** Sets the stub's responses. Each key is matched against the end of the request path. */
 function respond(responses: Readonly<Record<string, Json>>, status = 200): void {
   stub.state.respond = ({ path }) => {
-    const [, json] = Object.entries(responses).find(([suffix]) => path.endsWith(suffix)) ?? [];
+    const [, json] = Object.entries({ services: [], ...responses }).find(([suffix]) => path.endsWith(suffix)) ?? [];
     return json === undefined ? { status: 200 } : { status, json };
   };
 }

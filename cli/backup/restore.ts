@@ -4,10 +4,13 @@ import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { optionalField } from "../../client/text/strings.ts";
 import type { Service } from "../../model/api/responses.ts";
 import type { RunRequest, RunResponse, RunSummary } from "../../model/backup/api.ts";
+import { dumpsPrimary } from "../../model/backup/primary-dump.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
+import { withGate } from "../gate.ts";
 import { backupFlags, startRuns, toRunRequest } from "./run.ts";
+import { findStack, listRestoredSlots, rejectServiceFlags, type Stack } from "./stack.ts";
 import { printWarnings, runFlags, runsPath, waitForRuns } from "./wait.ts";
 
 const restoreFlags = {
@@ -18,12 +21,13 @@ const restoreFlags = {
 };
 
 export const restore = command({
-  usage: "backup restore [OPTIONS] SERVICE",
+  usage: "backup restore [OPTIONS] SERVICE|STACK",
   summary: "Restore a service's volumes from a backup",
   about:
     "Restore a backup into new volumes while the service keeps running. Then stop the task, switch it to the restored data, and " +
     "start it again. Volumes that are not in the backup are not changed. The previous data is kept in volumes named VOLUME.before-RUN, until you remove them. " +
-    "A dump of a service with a primary check is instead loaded into the running primary, after a backup of the current data.",
+    "A dump of a service with a primary check is instead loaded into the running primary, after a backup of the current data. " +
+    "For a stack, restore the newest backup of each replica.",
   examples: [
     ["skein backup restore shop_db", "Restore the newest backup"],
     [
@@ -49,7 +53,7 @@ export const restore = command({
     ),
 });
 
-const recoverUsage = "service recover --from-backup [OPTIONS] SERVICE";
+const recoverUsage = "service recover --from-backup [OPTIONS] SERVICE|STACK";
 
 export const recover = command({
   usage: recoverUsage,
@@ -57,7 +61,7 @@ export const recover = command({
   about:
     "Restore a backup on another node, and start the service there. Changes that were made after the backup are lost, so the " +
     "command first shows the age of the backup. The node that has the data must be down or removed. Make sure that it is " +
-    "powered off, because a node that is merely disconnected keeps running the old task.",
+    "powered off, because a node that is merely disconnected keeps running the old task. For a stack, recover each replica whose node is down or removed.",
   examples: [
     ["skein service recover --from-backup --dry-run shop_db", "Show the age of the backup without restoring it"],
     ["skein service recover --from-backup --node w2 shop_db", "Start the service on w2 from the newest backup"],
@@ -77,35 +81,131 @@ export const recover = command({
   },
 });
 
-async function restoreService(
-  context: Context,
-  {
-    service,
-    action,
-    request,
-  }: { readonly service: string; readonly action: "restore" | "recover"; readonly request: RunRequest },
-  values: FlagValues<typeof restoreFlags>,
-): Promise<number> {
-  const { api, terminal } = context;
-  const { Plan: plan, Warnings } = await startRuns(context, service, action, { ...request, DryRun: true });
-  if (plan === undefined) throw new CliError("invalid response from daemon: the restore plan is missing");
-  const printsOnlyIds = (values.quiet === true || values.detach === true) && values["dry-run"] !== true;
-  (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
+type Values = FlagValues<typeof restoreFlags>;
+
+interface Restore {
+  readonly service: string;
+  readonly action: "restore" | "recover";
+  readonly request: RunRequest;
+}
+
+interface PlannedRestore extends Restore {
+  readonly plan: NonNullable<RunResponse["Plan"]>;
+  readonly warnings: readonly string[];
+}
+
+async function restoreService(context: Context, subject: Restore, values: Values): Promise<number> {
+  const stack = await findStack(context.api, subject.service);
+  if (stack !== undefined) return await restoreStack(context, stack, subject, values);
+  const planned = await planRestore(context, subject);
+  printPlan(context, formatPlan(planned.plan), values);
   if (values["dry-run"] === true) return 0;
+  const { action, request, plan } = planned;
   // The leader's gate asks before a restore. It lets a recovery pass, so that a script can react to a failed node.
   if (action === "recover") await confirmDataLoss(context, { yes: values.yes });
-  // Specify the backup ID and the node in the request, so that the restore matches the plan that was shown to the user.
-  const confirmedRequest = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
-  const { Runs } = await startRuns(context, service, action, confirmedRequest, Warnings);
-  const exitCode = await waitForRuns(context, Runs, values);
-  if (exitCode !== 0 || values.detach === true || plan.Primary !== undefined) return exitCode;
+  // Specify the node in the request, so that the recovery matches the plan that was shown to the user.
+  const confirmed = { ...planned, request: { ...request, ...(action === "recover" && { Node: plan.NodeID }) } };
+  const { exitCode, runId } = await runRestore(context, confirmed, values);
+  return exitCode === 0 ? await waitForReplica(context, planned, runId, values) : exitCode;
+}
+
+/** The leader's reasons for rejecting a replica that no longer exists, or that needs no recovery. */
+const needlessPattern = /has no replica \d|, which is available:/;
+
+async function restoreStack(context: Context, stack: Stack, subject: Restore, values: Values): Promise<number> {
+  rejectServiceFlags(stack, values);
+  const { action } = subject;
+  let exitCode = 0;
+  const attempt = async <Result>(service: string, work: Promise<Result>): Promise<readonly Result[]> => {
+    try {
+      return [await work];
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      if (needlessPattern.test(error.message)) return [];
+      context.terminal.warn(`${service}: ${error.message}\n`);
+      exitCode = 1;
+      return [];
+    }
+  };
+  const plans: PlannedRestore[] = [];
+  for (const row of stack.services) {
+    const { Name: service, Mode } = row.Spec;
+    // The members of a replicated database copy their data from the primary.
+    if (Mode.Replicated === undefined || (action === "recover" && dumpsPrimary(row.Spec))) continue;
+    for (const slot of await listRestoredSlots(context.api, stack, row, values.target)) {
+      const request = { ...subject.request, ...optionalField("Slot", slot) };
+      plans.push(...(await attempt(service, planRestore(context, { service, action, request }))));
+    }
+  }
+  // Half of a stack's data must not go back in time by accident. After a node failure, every recovery helps.
+  if (exitCode !== 0 && action === "restore")
+    throw new CliError("nothing was changed: fix these errors, or restore the other services by name");
+  if (plans.length === 0) throw new CliError(`stack ${stack.name} has no replica to ${action} from a backup`);
+  const needed = action === "restore" ? omitSharedVolumes(plans) : plans;
+  for (const { service, plan } of needed)
+    printPlan(context, `${service}.${plan.Backup.Slot}:\n${formatPlan(plan)}\n`, values);
+  if (values["dry-run"] === true) return exitCode;
+  const unattendedError = `the restore replaces the data of stack ${stack.name}: to accept that, add --yes`;
+  await confirmDataLoss(context, { yes: values.yes, ...(action === "restore" && { unattendedError }) });
+  // A recovery selects its node again, because an earlier recovery may have taken that node, or placed a shared volume.
+  const restored: (readonly [PlannedRestore, string])[] = [];
+  for (const planned of needed) {
+    const [run] = await attempt(planned.service, runRestore(withGate(context, true), planned, values));
+    if (run?.exitCode === 0) restored.push([planned, run.runId]);
+    else if (run !== undefined) exitCode = 1;
+  }
+  // An application may be unable to start before its database is back.
+  for (const [planned, runId] of restored)
+    await attempt(planned.service, waitForReplica(context, planned, runId, values));
+  return exitCode;
+}
+
+/** Omits a restore whose volumes an earlier restore replaces. */
+function omitSharedVolumes(plans: readonly PlannedRestore[]): readonly PlannedRestore[] {
+  const listCopies = ({ plan }: PlannedRestore): readonly string[] =>
+    plan.Volumes.map((name) => `${plan.NodeID}/${name}`);
+  return plans.filter((planned, index) => {
+    const earlier = plans.slice(0, index).flatMap(listCopies);
+    return planned.plan.Primary !== undefined || listCopies(planned).some((copy) => !earlier.includes(copy));
+  });
+}
+
+async function planRestore(context: Context, subject: Restore): Promise<PlannedRestore> {
+  const { service, action, request } = subject;
+  const { Plan: plan, Warnings: warnings } = await startRuns(context, service, action, { ...request, DryRun: true });
+  if (plan === undefined) throw new CliError("invalid response from daemon: the restore plan is missing");
+  return { ...subject, plan, warnings };
+}
+
+function printPlan({ terminal }: Context, text: string, values: Values): void {
+  const printsOnlyIds = (values.quiet === true || values.detach === true) && values["dry-run"] !== true;
+  (printsOnlyIds ? terminal.warn : terminal.print)(text);
+}
+
+async function runRestore(
+  context: Context,
+  { service, action, request, plan, warnings }: PlannedRestore,
+  values: Values,
+): Promise<{ readonly exitCode: number; readonly runId: string }> {
+  const { Runs } = await startRuns(context, service, action, { ...request, Backup: plan.Backup.ID }, warnings);
+  return { exitCode: await waitForRuns(context, Runs, values), runId: Runs[0] ?? "" };
+}
+
+async function waitForReplica(
+  context: Context,
+  { service, plan }: PlannedRestore,
+  runId: string,
+  values: Values,
+): Promise<number> {
+  const { api } = context;
+  if (values.detach === true || plan.Primary !== undefined) return 0;
   const { ID, UpdateStatus, PreviousSpec } = await api.get<Service>(`/services/${encodeURIComponent(service)}`);
   if (UpdateStatus?.Phase !== undefined && PreviousSpec === undefined) {
     printWarnings(context, [`service ${service} starts only after its release command has succeeded`]);
     return 0;
   }
   // The result of an update is not the result of the restore, so wait only for the replicas.
-  const { Slot: restoredSlot = 0, EndedAt: restoredAt } = await api.get<RunSummary>(`${runsPath}/${Runs[0]}`);
+  const { Slot: restoredSlot = 0, EndedAt: restoredAt } = await api.get<RunSummary>(`${runsPath}/${runId}`);
   const target = {
     id: ID,
     previousUpdateStartTime: UpdateStatus?.StartedAt,

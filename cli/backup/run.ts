@@ -1,8 +1,11 @@
+import { ApiError } from "../../client/api/api.ts";
+import { CliError } from "../../client/error.ts";
 import { optionalField } from "../../client/text/strings.ts";
 import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
-import { boolFlag, stringFlag, uintFlag } from "../flag.ts";
+import { boolFlag, type FlagValues, stringFlag, uintFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";
+import { findStack, rejectServiceFlags, type Stack } from "./stack.ts";
 import { printWarnings, runFlags, runsPath, waitForRuns } from "./wait.ts";
 
 /** The flags that select a stored backup. */
@@ -13,16 +16,17 @@ export const backupFlags = {
   target: stringFlag("Backup target to read from (default: the target in the service's labels)"),
 };
 
-const runUsage = "backup run [OPTIONS] [SERVICE]";
+const runUsage = "backup run [OPTIONS] [SERVICE|STACK]";
 
 export const run = command({
   usage: runUsage,
-  summary: "Back up a service or the cluster state now",
+  summary: "Back up a service, a stack or the cluster state now",
   about:
     "Back up a service's volumes according to its skein.backup labels, and wait until the backup is complete. " +
-    "With --cluster and --target, back up the cluster state instead.",
+    "For a stack, back up each of its services that has data. With --cluster and --target, back up the cluster state instead.",
   examples: [
     ["skein backup run shop_db", "Back up every replica of a service"],
+    ["skein backup run shop", "Back up all data of a stack"],
     ["skein backup run --cluster --target offsite", "Back up the cluster state"],
   ],
   next: "skein backup ls SERVICE",
@@ -35,12 +39,12 @@ export const run = command({
   arguments: { min: 0, max: 1 },
   run: async (context, values, [service]) => {
     const { cluster, target, slot } = values;
-    if (cluster !== true && service !== undefined && target === undefined)
-      return await waitForRuns(
-        context,
-        (await startRuns(context, service, "backup", optionalField("Slot", slot))).Runs,
-        values,
-      );
+    if (cluster !== true && service !== undefined && target === undefined) {
+      const stack = await findStack(context.api, service);
+      if (stack !== undefined) return await backUpStack(context, stack, values);
+      const { Runs } = await startRuns(context, service, "backup", optionalField("Slot", slot));
+      return await waitForRuns(context, Runs, values);
+    }
     if (cluster !== true || target === undefined || (service ?? slot) !== undefined)
       throw createUsageError("skein: specify either a service, or both --cluster and --target", runUsage, 1);
     const { Runs, Warnings } = await context.api.post<RunResponse>(
@@ -50,6 +54,27 @@ export const run = command({
     return await waitForRuns(context, Runs, values);
   },
 });
+
+/** A service that cannot be backed up fails the command, but the other services still get their backups. */
+async function backUpStack(context: Context, stack: Stack, values: FlagValues<typeof runFlags>): Promise<number> {
+  rejectServiceFlags(stack, values);
+  if (stack.covered.length === 0)
+    throw new CliError(
+      `stack ${stack.name} has no service with data and a backup target: check "skein backup target ls"`,
+    );
+  const ids: string[] = [];
+  let exitCode = 0;
+  for (const service of stack.covered) {
+    try {
+      ids.push(...(await startRuns(context, service, "backup", {})).Runs);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      context.terminal.warn(`${service}: ${error.message}\n`);
+      exitCode = 1;
+    }
+  }
+  return Math.max(exitCode, await waitForRuns(context, ids, values));
+}
 
 export const verify = command({
   usage: "backup verify [OPTIONS] SERVICE",

@@ -83,6 +83,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "test/e2e/tools/ansible.long.ts": ["ansible", "dockerPy"],
   "test/e2e/upgrade/old-versions.long.ts": ["age"],
   "test/cluster/harness/standby-cluster.ts": ["restic", "rsync", "all capabilities if root"],
+  "test/cluster/backup/stack.test.ts": ["restic", "mount namespaces"],
   "test/releases/volume-backups.test.ts": ["restic", "all capabilities if root"],
   "worker/features/backups/restic/ssh-errors.test.ts": ["restic", "ssh"],
   "worker/features/backups/test/node.ts": ["restic", "all capabilities if root"],

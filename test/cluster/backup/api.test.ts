@@ -178,11 +178,14 @@ test("limits a deployer to the backups of its own stack", async () => {
   for (const line of [
     ...["backup", "verify", "restore", "recover"].map((verb) => `POST /skein/v1/services/bank_db/${verb}`),
     "GET /skein/v1/backups/snapshots?service=bank_db",
+    "GET /skein/v1/backups/export?service=bank_db",
     `GET /skein/v1/backups/runs/${foreign}`,
     `POST /skein/v1/backups/runs/${foreign}/cancel`,
   ])
     expect((await requestAs(deployer, line)).status, line).toBe(404);
   expect((await requestAs(deployer, "POST /skein/v1/services/shop_db/restore", { Backup: foreign })).status).toBe(404);
+  const viewer: Caller = { name: "viewer", role: "view" };
+  expect((await requestAs(viewer, "GET /skein/v1/backups/export?service=shop_db")).status).toBe(403);
   expect((await requestAs(deployer, "GET /skein/v1/backups/snapshots?cluster=1&target=offsite")).status).toBe(403);
   for (const path of ["", "/runs", "/targets"]) {
     const text = JSON.stringify((await requestAs(deployer, `GET /skein/v1/backups${path}`)).body);
