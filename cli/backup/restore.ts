@@ -4,7 +4,6 @@ import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { optionalField } from "../../client/text/strings.ts";
 import type { Service } from "../../model/api/responses.ts";
 import type { RunRequest, RunResponse, RunSummary } from "../../model/backup/api.ts";
-import { dumpsPrimary } from "../../model/backup/primary-dump.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
@@ -123,15 +122,15 @@ async function restoreStack(context: Context, stack: Stack, subject: Restore, va
       if (!(error instanceof CliError)) throw error;
       if (needlessPattern.test(error.message)) return [];
       context.terminal.warn(`${service}: ${error.message}\n`);
-      exitCode = 1;
+      // The members of a replicated database need no backup to recover.
+      if (!error.message.includes("copy their data from the primary")) exitCode = 1;
       return [];
     }
   };
   const plans: PlannedRestore[] = [];
   for (const row of stack.services) {
     const { Name: service, Mode } = row.Spec;
-    // The members of a replicated database copy their data from the primary.
-    if (Mode.Replicated === undefined || (action === "recover" && dumpsPrimary(row.Spec))) continue;
+    if (Mode.Replicated === undefined) continue;
     for (const slot of await listRestoredSlots(context.api, stack, row, values.target)) {
       const request = { ...subject.request, ...optionalField("Slot", slot) };
       plans.push(...(await attempt(service, planRestore(context, { service, action, request }))));

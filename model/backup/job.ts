@@ -272,7 +272,7 @@ export interface JobReport {
   readonly otherFiles?: readonly string[];
   /** An error message from a dump or restore command that has exited with code 0. */
   readonly commandError?: string;
-  /** How much of the dump the restore command did not read. Only a node of version 0.4 completes such a job. */
+  /** How much of the dump the restore command did not read. A current node fails such a job itself. */
   readonly unreadBytes?: number;
   /** Set if the backup was stored, but the repository may be the wrong one. */
   readonly repositoryWarning?: string;

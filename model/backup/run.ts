@@ -120,7 +120,7 @@ export interface BackupSchedule {
 export interface SlotStatus extends Pick<JobReport, "outsideData" | "repositoryWarning"> {
   /** Set if the last successful backup is on a disk of the node that made it. */
   readonly localWarning?: string;
-  /** The volumes that the last successful backup contains. Absent until version 0.5 has made a backup. */
+  /** The volumes that the last successful backup contains. Absent if that backup has not recorded them. */
   readonly volumes?: readonly string[];
   /** Set while a run has been waiting for too long. */
   readonly delay?: { readonly runId: string; readonly at: Instant; readonly reason: string };

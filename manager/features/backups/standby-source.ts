@@ -29,6 +29,8 @@ export function findBackupCopy(
 ): CompleteStandby | BackupObstacle | undefined {
   const { service, slot } = replica;
   const modes = [getBackupPolicy(service.spec)?.mode, getStandbyPolicy(service.spec)?.mode];
+  // An update waits for this backup, and may have changed the settings of the refresh.
+  if (run.precedes !== undefined) return undefined;
   if (run.kind !== "backup" || modes.some((mode) => mode !== "pause")) return undefined;
   const standby = listCompleteStandbys(view, service.id, slot).find((each) => getStandbyState(each) === "standby");
   // The error may mean that the copy lacks data, which only a backup on the task's node can report.

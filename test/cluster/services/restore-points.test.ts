@@ -1,5 +1,8 @@
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { get } from "node:http";
+import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { historyExpiryQuery } from "../../../model/parse/node-queries.ts";
 import { History } from "../../../worker/features/backups/history/history.ts";
@@ -57,6 +60,9 @@ describe.runIf(hasMountNamespaces)("the restore points of a standby copy", { tim
     );
     expect(world.listAlerts("db").filter(({ id }) => id.startsWith("standby/"))).toEqual([]);
     expect(world.listStandbys("db")).toHaveLength(1);
+    const path = `/skein/v1/backups/export?service=db&backup=${points[2]?.ID}&path=/data/18/docker/orders`;
+    const [response] = await once(get({ socketPath: world.node("m1").socket, path }), "response");
+    expect(await text(response)).toBe("monday");
     for (const [index, rows] of ["wednesday", "tuesday", "monday"].entries()) {
       await restore("db", points[index]?.ID);
       expect(read("db_data", "18/docker/orders")).toBe(rows);

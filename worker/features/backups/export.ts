@@ -2,7 +2,7 @@ import { basename, posix } from "node:path";
 import type { Writable } from "node:stream";
 import { getErrorMessage, precondition } from "../../../base/error.ts";
 import type { ExportRequest } from "../../../model/backup/export.ts";
-import { completeTag, dumpFileName } from "../../../model/backup/job.ts";
+import { dumpFileName } from "../../../model/backup/job.ts";
 import type { Repository } from "./restic/repository.ts";
 
 /** Serves `skein backup export`. */
@@ -29,7 +29,7 @@ export async function exportSnapshot(
 
 /** The snapshot of a volume has one directory, which has the name of the directory that was backed up. */
 async function findRoot(repository: Repository, snapshotId: string): Promise<string> {
-  const [path] = (await repository.list([completeTag]))?.find(({ id }) => id === snapshotId)?.paths ?? [];
+  const [path] = (await repository.list([]))?.find(({ id }) => id.startsWith(snapshotId))?.paths ?? [];
   if (path === undefined) throw new Error(`snapshot ${snapshotId} is missing from the repository`);
   return basename(path);
 }

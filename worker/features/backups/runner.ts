@@ -113,9 +113,14 @@ export class BackupRunner {
       if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only a manager may export a backup" });
       const request = body as ExportRequest; // The cast is safe because a manager has sent the request.
       const signal = AbortSignal.any([sessionSignal, createCloseSignal(stream)]);
-      await this.#withRepository(request.repository, { signal }, (repository) =>
-        exportSnapshot(request, repository, stream, signal),
-      );
+      const { source } = request;
+      const read = (access: RepositoryAccess, emptyCache?: string): Promise<void> =>
+        this.#withRepository(access, { signal, emptyCache }, (opened) =>
+          exportSnapshot(request, opened, stream, signal),
+        );
+      if ("targetUrl" in source) await read(source);
+      else
+        await this.#options.withHistory({ ...source, isLocal: true }, signal, (access) => read(access, randomUUID()));
     },
   };
   readonly #options: BackupRunnerOptions;

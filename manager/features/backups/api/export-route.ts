@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { posix } from "node:path";
 import { badRequest, precondition } from "../../../../base/error.ts";
+import type { NodeId } from "../../../../base/id.ts";
 import { backupExportChannel, type ExportRequest } from "../../../../model/backup/export.ts";
 import {
   type BackupPart,
@@ -18,6 +19,7 @@ import { findByIdOrName } from "../../../api/find.ts";
 import { getRepositoryAccess } from "../io/repository.ts";
 import { type BackupListing, listHolders } from "./find-backups.ts";
 import { findManagerNode, findTarget, submitWithTimeout } from "./repositories.ts";
+import { findRequestedPoints } from "./restore-points.ts";
 import { listBackupsOf } from "./status-routes.ts";
 
 export async function handleExport(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
@@ -26,7 +28,12 @@ export async function handleExport(manager: ManagerBackend, call: Call): Promise
   if (key === undefined) throw badRequest("service is required");
   if (path !== undefined && !/^\/[^\0]{0,4095}$/.test(path))
     throw badRequest("path must be an absolute path in the container, such as /data/file");
-  const listing = await listBackupsOf(manager, { key, targetName }, call);
+  const selection = {
+    ...(query.has("backup") && { Backup: query.get("backup") ?? "" }),
+    ...(targetName && { Target: targetName }),
+  };
+  const points = await findRequestedPoints(manager, key, selection, call);
+  const listing = points ?? (await listBackupsOf(manager, { key, targetName }, call));
   const backup = selectBackup(listing, key, query, manager.now());
   const { id: backupId, service = key } = backup;
   const row = manager.view().serviceByName(service);
@@ -36,16 +43,26 @@ export async function handleExport(manager: ManagerBackend, call: Call): Promise
   const { target, repository } = listing;
   const command = { kind: "exportBackup", id: target.id, repository, service, backupId, volumes } as const;
   await submitWithTimeout(manager, { ...command, ...(path !== undefined && { path }) }, signal);
-  // A worker receives the password only if the backup is on its own disk. That worker has made the backup.
-  const [managerId, holders] = [findManagerNode(manager), listHolders(backup, listing)];
-  const nodeId = holders.includes(managerId) ? managerId : (holders[0] ?? managerId);
-  const access = manager.getComponent(createAccessReader)(target.id, repository);
-  const body: ExportRequest = { repository: access, snapshotId: part.snapshot.id, ...location };
+  const { nodeId, source } = selectSource(manager, listing, backup);
+  const body: ExportRequest = { source, snapshotId: part.snapshot.id, ...location };
   const stream = await manager.openChannel(nodeId, { kind: backupExportChannel, body }, signal);
   // The node's error can become the response only until the headers are sent.
   if (stream.errored !== null) throw stream.errored;
   await once(stream, "readable", { signal });
   return { status: 200, headers: { "content-type": "application/octet-stream" }, body: stream };
+}
+
+function selectSource(
+  manager: ManagerBackend,
+  listing: BackupListing,
+  backup: StoredBackup,
+): { readonly nodeId: NodeId; readonly source: ExportRequest["source"] } {
+  const { restorePoint } = backup;
+  if (restorePoint !== undefined) return { nodeId: restorePoint.nodeId, source: restorePoint };
+  // A worker receives the password only if the backup is on its own disk. That worker has made the backup.
+  const [managerId, holders] = [findManagerNode(manager), listHolders(backup, listing)];
+  const nodeId = holders.includes(managerId) ? managerId : (holders[0] ?? managerId);
+  return { nodeId, source: manager.getComponent(createAccessReader)(listing.target.id, listing.repository) };
 }
 
 /** The view of a caller who is not an admin has no credentials. */

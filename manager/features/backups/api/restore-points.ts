@@ -1,11 +1,14 @@
-import { getErrorMessage } from "../../../../base/error.ts";
+import { getErrorMessage, precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
+import type { RunRequest } from "../../../../model/backup/api.ts";
+import { findBackupTarget } from "../../../../model/backup/coverage.ts";
 import { type StoredBackup, toTagValue } from "../../../../model/backup/stored-backup.ts";
 import { getRepositoryPath, restorePointTarget } from "../../../../model/backup/target.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { historyListQuery } from "../../../../model/parse/node-queries.ts";
+import { getServingService } from "../../../../model/release/hold.ts";
 import { parseHistoryVolume, type RestorePoint } from "../../../../model/volume/restore-point.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import type { Call } from "../../../api/call.ts";
@@ -58,6 +61,25 @@ export async function listRestorePoints(
     unreadNodeIds: [],
     warnings,
   };
+}
+
+/** Returns the restore points if the request names one of them, or if the service has no target that has other backups. */
+export async function findRequestedPoints(
+  manager: ManagerBackend,
+  name: string,
+  { Target, Backup, From = name }: RunRequest,
+  call: Call,
+): Promise<BackupListing | undefined> {
+  if (Target !== undefined && Target !== restorePointTarget) return undefined;
+  const service = manager.view().serviceByName(name);
+  const hasNoTarget =
+    service !== undefined && findBackupTarget(manager.view(), getServingService(service).spec) === undefined;
+  const isOnlySource = Target !== undefined || hasNoTarget;
+  if (Backup === undefined && !isOnlySource) return undefined;
+  const points = await listRestorePoints(manager, From, call);
+  const [warning] = points.warnings;
+  if (isOnlySource && points.backups.length === 0 && warning !== undefined) throw precondition(warning);
+  return points.backups.some(({ id }) => isOnlySource || id.startsWith(Backup ?? "")) ? points : undefined;
 }
 
 interface ReplicaHistory {

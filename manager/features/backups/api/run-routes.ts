@@ -1,7 +1,7 @@
 import { precondition } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
-import { findBackupTarget, requireBackupPolicy } from "../../../../model/backup/coverage.ts";
+import { requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
 import {
   findDefaultBackup,
@@ -10,7 +10,6 @@ import {
   type StoredBackup,
   toTagValue,
 } from "../../../../model/backup/stored-backup.ts";
-import { restorePointTarget } from "../../../../model/backup/target.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel } from "../../../../model/labels/features/backups.ts";
@@ -61,7 +60,7 @@ import {
   toBackupSummary,
 } from "./find-backups.ts";
 import { selectTarget, submitWithTimeout, supportsBackups } from "./repositories.ts";
-import { listRestorePoints } from "./restore-points.ts";
+import { findRequestedPoints } from "./restore-points.ts";
 
 export function readRunRequest(call: Call, fields: readonly (keyof RunRequest)[]): RunRequest {
   return parseRunRequest(call.body.length === 0 ? {} : readJson(call), fields);
@@ -111,7 +110,7 @@ export async function handleRestore(
   const primary = dumpsPrimary(service.spec) ? requirePrimaryTask(manager.view(), service) : undefined;
   if (primary !== undefined) selectBackupSlots(manager.view(), service, request.Slot);
   const replica = { service, slot: primary ? primaryDumpSlot : selectSlot(manager.view(), service, request.Slot) };
-  const points = await findRequestedPoints(manager, service, request, call);
+  const points = await findRequestedPoints(manager, service.spec.Name, request, call);
   const source = points ?? selectTarget(manager.view(), service, request.Target);
   const nodeId =
     primary?.nodeId ?? (await selectDestination(manager, replica, { kind, requested: request.Node }, call.signal));
@@ -164,22 +163,6 @@ export async function handleRestore(
         : describeOutdatedDestination(view, replica, nodeId)),
   ];
   return json(200, { ...toRunResponse(result), Plan, Warnings } satisfies RunResponse);
-}
-
-/** Returns the restore points if the request names one of them, or if the service has no target that has other backups. */
-async function findRequestedPoints(
-  manager: ManagerBackend,
-  { spec }: ConfiguredService,
-  { Target, Backup, From = spec.Name }: RunRequest,
-  call: Call,
-): Promise<BackupListing | undefined> {
-  if (Target !== undefined && Target !== restorePointTarget) return undefined;
-  const isOnlySource = Target !== undefined || findBackupTarget(manager.view(), spec) === undefined;
-  if (Backup === undefined && !isOnlySource) return undefined;
-  const points = await listRestorePoints(manager, From, call);
-  const [warning] = points.warnings;
-  if (isOnlySource && points.backups.length === 0 && warning !== undefined) throw precondition(warning);
-  return points.backups.some(({ id }) => isOnlySource || id.startsWith(Backup ?? "")) ? points : undefined;
 }
 
 type Effects = Pick<NonNullable<RunResponse["Plan"]>, "Volumes" | "Abandons" | "Primary">;

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
+import { getServingService } from "../../../../model/release/hold.ts";
 import { isRunning } from "../../../../model/task/task.ts";
+import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { findServiceBackupProblems } from "../problems.ts";
 import { minuteMs, Simulation } from "./test/simulation.ts";
 
@@ -97,4 +99,18 @@ test("discards the backup if the task exits, because its replacement may convert
   simulation.node("w1").containers.delete(taskId);
   expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17"]);
   expect([simulation.runs[0]?.error, simulation.backups]).toEqual([expect.stringContaining("has stopped"), []]);
+});
+
+test("announces the backup in a note of a stack's deploy, which --strict accepts", () => {
+  const simulation = deploy("label=com.docker.stack.namespace=shop");
+  const services = [
+    { spec: serviceSpec("db", ["image=postgres:17"], getServingService(simulation.service).spec), dependsOn: [] },
+  ];
+  const objects = { networks: [], secrets: [], configs: [], warnings: [] };
+  const { Warnings, Notes } = simulation.run({ kind: "deployStack", id: "shop", services, ...objects }).stack ?? {};
+  const select = (messages: readonly string[] = []): readonly string[] =>
+    messages.filter((each) => /back(ed )?up/.test(each));
+  expect([select(Warnings), select(Notes)]).toEqual(
+    Array(2).fill([expect.stringContaining("before it gets the new image")]),
+  );
 });
