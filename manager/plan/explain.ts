@@ -19,7 +19,12 @@ import { ClusterIndex } from "./index/cluster-index.ts";
 import type { CapacityHold } from "./index/held-capacity.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
 import { listFailoverHolds } from "./place/failover-capacity.ts";
-import { describeVolumeNode, getSlotsAwaitingVolumeNode, getVolumeWaitReasons } from "./place/volume-affinity.ts";
+import {
+  describeVolumeNode,
+  getSlotsAwaitingVolumeNode,
+  getVolumeWaitReasons,
+  isPinnedByVolumes,
+} from "./place/volume-affinity.ts";
 import { getQuarantineReason } from "./quarantine/reason.ts";
 import { buildGroup } from "./reconcile/rebalance.ts";
 
@@ -107,6 +112,7 @@ function createNodeEvaluator(
   const isGlobal = kind === "global" || kind === "global-job";
   const waitingSlotsByNode = ignoresVolumes ? new Map<NodeId, number[]>() : getSlotsAwaitingVolumeNode(service, view);
   const unlocatedVolumeReasons = ignoresVolumes ? [] : getVolumeWaitReasons(service, view);
+  const pinned = ignoresVolumes ? undefined : findPinnedReplica(view, service);
   const holds = isGlobal || waiting.some(({ nodeId }) => nodeId !== undefined) ? [] : listFailoverHolds(view);
   clusterIndex.heldCapacity.set(holds.filter(({ serviceId }) => serviceId !== service.id));
   const isPreassigned = isGlobal || (!ignoresVolumes && waiting.some(({ nodeId }) => nodeId !== undefined));
@@ -129,6 +135,8 @@ function createNodeEvaluator(
     // Mention that this node holds the volume data only if the node cannot run the task for some other reason.
     const slots = waitingSlotsByNode.get(node.id);
     if (slots !== undefined && reasons.length > 0) reasons.push(describeVolumeNode(slots, node));
+    if (reasons.length === 0 && pinned?.nodeId !== undefined && pinned.nodeId !== node.id)
+      reasons.push(describeVolumeNode([pinned.slot], view.node(pinned.nodeId)));
     const hostname = node.description?.hostname ?? "";
     const globalTaskReasons = isGlobal && tasks > 0 ? ["already runs a task of this global service"] : [];
     const runningTasks = [...view.tasksOfNode(node.id)].filter(
@@ -141,6 +149,12 @@ function createNodeEvaluator(
       reasons: [...globalTaskReasons, ...reasons, ...explainPendingDrain(view, service, node, runningTasks)],
     };
   };
+}
+
+/** Returns the service's only task, if its successor needs the same node. */
+function findPinnedReplica(view: View, service: Service): Task | undefined {
+  const [only, other] = [...view.tasksOfService(service.id)].filter(isLive);
+  return only !== undefined && other === undefined && isPinnedByVolumes(view, only, service) ? only : undefined;
 }
 
 /** Explains why the service's tasks are still running on a drained node. */

@@ -253,15 +253,10 @@ export function getVolumeWaitReasons(service: Service, view: View): readonly str
 
 /**
  * Maps each node that holds volume data to the slots that are waiting for that node. The result is empty if the service
- * also has a task that is pending for another reason. A single replica counts while it runs, because its successor
- * needs the same node, unless a drain is moving its data.
+ * also has a task that is pending for another reason.
  */
 export function getSlotsAwaitingVolumeNode(service: Service, view: View): ReadonlyMap<NodeId, readonly number[]> {
-  const live = [...view.tasksOfService(service.id)].filter(isLive);
-  const [only, other] = live;
-  if (only?.nodeId !== undefined && other === undefined && isAssigned(only) && isPinnedByVolumes(view, only, service))
-    return new Map(view.node(only.nodeId)?.spec.Availability === "drain" ? [] : [[only.nodeId, [only.slot]]]);
-  const waiting = live.filter((task) => !isAssigned(task));
+  const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));
   const slots = new Map<NodeId, readonly number[]>();
   for (const task of waiting) {
     if (task.homeId === undefined || !isWaitingForVolumeNode(task, service, view)) return new Map();
