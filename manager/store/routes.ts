@@ -187,7 +187,7 @@ export function findReferencedSecretOrConfig(
 /** Returns the labels of the other services whose routes match a host of this service, or of its `next` spec. */
 export function listHostSharers(view: IndexedView, own: Service | undefined, next?: ServiceSpec): readonly Labels[] {
   const routes = [...getRoutes(own), ...(next ? getServiceSettings(next).routes : [])];
-  return listHostUsers(view, listMatchingNames(routes)).flatMap(({ id, spec }) =>
+  return listHostUsers(view, listMatchingNames(view, routes, next ?? own?.spec)).flatMap(({ id, spec }) =>
     id === own?.id ? [] : [spec.Labels],
   );
 }
@@ -198,7 +198,7 @@ export function listHostSharers(view: IndexedView, own: Service | undefined, nex
  */
 export function listUrlSharers(view: IndexedView, own: Service | undefined, next: ServiceSpec): readonly Labels[] {
   const routes = [...getRoutes(own), ...getServiceSettings(next).routes];
-  const names = listMatchingNames(routes);
+  const names = listMatchingNames(view, routes, next);
   if (!isCrowded(view, names)) return listHostSharers(view, own, next);
   const keys = [...new Set(routes.flatMap(listOverlapKeys))];
   const sharers = [...new Set(keys.flatMap((key) => view.find("service", "routePath", key)))].filter(
@@ -218,8 +218,24 @@ function isCrowded(view: IndexedView, names: ReadonlySet<string>): boolean {
 
 const hostUsersMax = 20;
 
-function listMatchingNames(routes: readonly HttpRoute[]): ReadonlySet<string> {
-  return new Set([...new Set(routes.map(({ hosts }) => hosts))].flat().flatMap(withCoveringWildcard));
+/**
+ * Returns the hosts of the routes, the wildcards above them, and the stack's hosts below them, which inherit from a
+ * wildcard. The hosts of previews are omitted, because a preview must not block a change of production.
+ */
+function listMatchingNames(
+  view: IndexedView,
+  routes: readonly HttpRoute[],
+  spec: SharedSpec | undefined,
+): ReadonlySet<string> {
+  const own = new Set([...new Set(routes.map(({ hosts }) => hosts))].flat());
+  const users = [...own]
+    .filter((host) => host.startsWith("*"))
+    .flatMap((host) => view.find("service", "coveringWildcardStack", groupKey(host, spec ? getStack(spec) : "")));
+  const names = new Set([...own].flatMap(withCoveringWildcard));
+  for (const user of new Set(users))
+    for (const host of getHostNames(user.spec))
+      if (!names.has(host) && own.has(getCoveringWildcard(host) ?? "")) names.add(host);
+  return names;
 }
 
 /** Whether any service has a route. */

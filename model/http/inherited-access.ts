@@ -106,7 +106,7 @@ interface NamedSpec {
 export interface Inheritance {
   readonly hosts: readonly string[];
   readonly sources: AccessSources;
-  /** Whether a reservation holds the place of the protected route above. */
+  /** Whether a reservation holds the place of the protected route above, or a preview has lost that route. */
   readonly isClosed: boolean;
 }
 
@@ -148,6 +148,12 @@ export class InheritedAccess {
 
   /** Groups the route's hosts by their inherited restrictions. The first group has the first host. */
   list(spec: NamedSpec, route: HttpRoute): readonly Inheritance[] {
+    const groups = this.#groupHosts(spec, route);
+    const hasLostAccess = needsParentAccess(spec, route) && groups.every(({ sources }) => sources.size === 0);
+    return hasLostAccess ? [{ hosts: route.hosts, sources: new Map(), isClosed: true }] : groups;
+  }
+
+  #groupHosts(spec: NamedSpec, route: HttpRoute): readonly Inheritance[] {
     const stack = this.#getIndexes(spec);
     if (stack === undefined || isReservation(spec))
       return [{ hosts: route.hosts, sources: new Map(), isClosed: false }];
@@ -188,6 +194,12 @@ export class InheritedAccess {
       };
     });
   }
+}
+
+/** The deploy of a preview sets `inherit` on the keys that the parent's wildcard restricts at that time. */
+function needsParentAccess(spec: NamedSpec, { name }: HttpRoute): boolean {
+  const isMarked = accessKeys.some((key) => spec.Labels[getRouteLabel(name, key)] === "inherit");
+  return isMarked && splitPreviewStack(getStack(spec)) !== undefined;
 }
 
 /** The sign-in pages cannot require a session. In a service that checks its own routes, only the check is exempt. */

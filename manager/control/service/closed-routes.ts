@@ -1,5 +1,6 @@
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { getCoveringWildcard } from "../../../model/http/claims.ts";
 import { isReservation } from "../../../model/http/reservation.ts";
 import { RouteIndex } from "../../../model/http/route-index.ts";
 import { hasUrl, listLabeledRoutes, listWeakenedUrls } from "../../../model/http/serving-route.ts";
@@ -63,7 +64,9 @@ export function removeUnneededReservations(draft: Draft, stack: string | undefin
   for (const reservation of reservations) {
     const isNeeded = getRoutes(reservation).some((route) =>
       [...index.listUrls(route)].some(({ host, path }) => {
-        const isReplaced = index.listMatches(host, route.path).some((other) => hasUrl(other.route, host, route.path));
+        // The route of an exact host inherits from a wildcard, and so does not replace it.
+        const own = route.hosts.includes(host) ? host : (getCoveringWildcard(host) ?? host);
+        const isReplaced = index.listMatches(own, route.path).some((other) => hasUrl(other.route, own, route.path));
         return !isReplaced && index.find(host, path) !== undefined;
       }),
     );

@@ -18,6 +18,7 @@ import { done } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";
 import type { Draft } from "../../store/draft.ts";
 import { createIsolationError, listNameProblems, listServiceProblems, listSubnetProblems } from "./isolation.ts";
+import { markParentAccess } from "./parent-access.ts";
 import { hasImages, listAwaitedHosts, listOwnVolumes } from "./remains.ts";
 import { toPreviewSpec, toRestoreSpecs } from "./specs.ts";
 
@@ -69,7 +70,7 @@ export function deployPreview(
     throw precondition(
       `preview ${stack} cannot run, because the disk of every node is nearly full: remove other previews, or free up space`,
     );
-  const specs = request.specs.map(toPreviewSpec);
+  const specs = markParentAccess(draft, preview.parent, request.specs.map(toPreviewSpec));
   // Without this check, the user would first see a conflict with production, and only one problem at a time.
   const problems = [
     // The deploy itself reports an invalid spec.

@@ -70,6 +70,24 @@ test("applies the protection of the parent's wildcard to a preview, and follows 
   expect(getAssigned()).toMatchObject({ routes: [{ allow: ["192.0.2.1"] }] });
 });
 
+test.each(["update shop_web skein.http.host=www.shop.test", "rm shop_web"])(
+  "closes a preview until its next deploy when its parent's protected wildcard ends with: %s",
+  async (line) => {
+    const assigner = new Assigner(() => scenario.world.state, managerFeatures);
+    scenario.world.onApplied = (changes) => void assigner.onCommit(changes);
+    const getAssigned = () =>
+      assigner.getAssignments(asId("w1"))?.proxy?.get(`routes/${getService("shop--pr1").id}`)?.item;
+    await deployProduction(route("*.shop.test", "allow=192.0.2.0/24"));
+    await deployPreview(route("pr1-preview.shop.test"));
+    expect(getAssigned()).not.toHaveProperty("routes.0.maintenance");
+    scenario.run(line);
+    expect(getAssigned()).toHaveProperty("routes.0.maintenance");
+    await deployPreview(route("pr1-preview.shop.test", "allow=inherit"));
+    expect(getAssigned()).toHaveProperty("routes.0.hosts");
+    expect(getAssigned()).not.toHaveProperty("routes.0.maintenance");
+  },
+);
+
 test("moves the port of a preview when production asks for that port", async () => {
   const listPorts = (stack: string) => getService(stack).endpoint.ports.map(({ PublishedPort }) => PublishedPort);
   await deployPreview("port=0:80");
