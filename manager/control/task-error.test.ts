@@ -19,6 +19,8 @@ test.each([
   [`${mount}password=hunt`, `${mount}password=***`],
   ['exec: "app -p hunt', 'exec: "app ***"'],
   ['exec: "/app \\n-p hunter2": stat /app \n-p hunter2: file name too long', 'exec: "/app ***": file name too long'],
+  [`exec: "PGPASSWORD=hunter2"${missing}`, `exec: "PGPASSWORD=***"${missing}`],
+  ['exec: "KEY=hun/ter2": stat KEY=hun/ter2: no such file or directory', 'exec: "KEY=***": no such file or directory'],
   [`exec: "server"${missing}`, `exec: "server"${missing}`],
 ])("stores the engine's error %s without arguments and passwords", (error, masked) => {
   const scenario = new ScenarioRunner();
@@ -30,4 +32,12 @@ test.each([
   expect(world.state.task(task.id)?.status.error).toBe(masked);
   expect(redactOutput(world.state, task, error)).toBe(masked);
   expect(redactValues("Error", error)).toBe(masked);
+});
+
+test.each([
+  ["PGPASSWORD=hunter2", "PGPASSWORD=***"],
+  ["redis-server --requirepass hunter2", "redis-server ***"],
+  ["/bin/sh", "/bin/sh"],
+])("shows the container's program %s to a read-only user as %s", (program, masked) => {
+  expect(redactValues("Path", program)).toBe(masked);
 });

@@ -10,7 +10,7 @@ const passwordArgument = /(?:pass(?:word)?|secret|token|key|auth)[= ](\S+)/gi;
 const passwordOption = /((?:pass(?:word)?2?|secret|token|key)=)(?:[^,]|,,)*/gi;
 /** The end of the text counts as a delimiter, because a long error is truncated. */
 const commandLine =
-  /(exec: "[^\s"]*) (?:[^"\\]|\\(?:.|$))*(?:"|$)(?:: stat .*?(?=: (?:no such file|file name too long|not a directory)|$))?/gs;
+  /(exec: "[^\s"=]*[ =])(?:[^"\\]|\\(?:.|$))*(?:"|$)(?:: stat .*?(?=: (?:no such file|file name too long|not a directory)|$))?/gs;
 const mountOptions = /(?<=, data: )(?:.*(?=: )|.*)/;
 export const mask = "***";
 
@@ -46,11 +46,12 @@ export function createOutputRedactor(view: View, { spec: { ContainerSpec } }: Ta
 
 /**
  * Masks the parts of a spec that the engine quotes when a process or a mount fails: a command line that was given as
- * one argument, and the passwords in mount options. Other values stay, because the error must remain understandable.
+ * one argument or that starts with a variable assignment, and the passwords in mount options. Other values stay,
+ * because the error must remain understandable.
  */
 export function redactEngineError(error: string): string {
   return error
-    .replace(commandLine, `$1 ${mask}"`)
+    .replace(commandLine, `$1${mask}"`)
     .replace(mountOptions, (options) => options.replace(passwordOption, `$1${mask}`));
 }
 

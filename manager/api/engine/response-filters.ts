@@ -173,6 +173,7 @@ export function redactValues(key: string, value: unknown): unknown {
   // These strings are the command line in a list of containers, a build step, and the output of a health check.
   if (["Command", "CreatedBy", "Output"].includes(key) && typeof value === "string") return value && mask;
   if (key === "Error" && typeof value === "string") return redactEngineError(value);
+  if (key === "Path" && typeof value === "string") return redactAfterProgram(value);
   if (key === "Processes" && Array.isArray(value)) return value.map(withoutArguments);
   // Redact the description of each build step, because the description contains the step's command line.
   if (key === "BuildCache") return asArray(value).map((step) => ({ ...asObject(step), Description: "" }));
@@ -194,7 +195,12 @@ export function redactLogOptions(key: string, value: unknown): unknown {
 /** The last column of `docker top` is the command line. */
 function withoutArguments(row: unknown): unknown {
   const columns = asArray(row);
-  return [...columns.slice(0, -1), asString(columns.at(-1)).replace(/ .*/s, ` ${mask}`)];
+  return [...columns.slice(0, -1), redactAfterProgram(asString(columns.at(-1)))];
+}
+
+/** A command that was meant for a shell can have its arguments, or a variable assignment, in place of the program. */
+function redactAfterProgram(command: string): string {
+  return command.replace(/([ =]).*/s, `$1${mask}`);
 }
 
 /** Masks the command in the events of `docker exec` and of health checks, such as "exec_start: redis-cli -a PASSWORD". */
