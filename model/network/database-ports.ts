@@ -54,18 +54,24 @@ const databaseImages: ReadonlySet<string> = new Set(
   zookeeper`.split(/\s+/),
 );
 
-function findDatabase(containerPort: number, image: string): string | undefined {
+/** Media and game servers publish ranges of UDP ports. Of the databases, only Memcached serves clients over UDP. */
+const memcachedPort = 11_211;
+
+type ContainerPort = Pick<PortConfig, "TargetPort" | "Protocol">;
+
+function findDatabase({ TargetPort = 0, Protocol = "tcp" }: ContainerPort, image: string): string | undefined {
+  const byPort = Protocol === "tcp" || TargetPort === memcachedPort ? databasesByPort.get(TargetPort) : undefined;
   const name = getRepository(image).split("/").at(-1) ?? "";
-  return databasesByPort.get(containerPort) ?? (databaseImages.has(name) ? name : undefined);
+  return byPort ?? (databaseImages.has(name) ? name : undefined);
 }
 
-export function isDatabasePort(containerPort: number, image: string): boolean {
-  return findDatabase(containerPort, image) !== undefined;
+export function isDatabasePort(port: ContainerPort, image: string): boolean {
+  return findDatabase(port, image) !== undefined;
 }
 
 export function listDatabasePorts({ EndpointSpec, TaskTemplate }: ServiceSpec): readonly PortConfig[] {
   const { Image } = TaskTemplate.ContainerSpec;
-  return (EndpointSpec?.Ports ?? []).filter(({ TargetPort = 0 }) => isDatabasePort(TargetPort, Image));
+  return (EndpointSpec?.Ports ?? []).filter((port) => isDatabasePort(port, Image));
 }
 
 /** Returns the database ports that are published on all addresses, although the spec does not ask for that. */
@@ -73,6 +79,6 @@ export function listOpenDatabasePorts(spec: ServiceSpec): readonly PortConfig[] 
   return spec.Labels[publishOnLabel] === undefined ? listDatabasePorts(spec) : [];
 }
 
-export function describeDatabasePort({ TargetPort = 0 }: PortConfig, { TaskTemplate }: ServiceSpec): string {
-  return `port ${TargetPort} (${findDatabase(TargetPort, TaskTemplate.ContainerSpec.Image)})`;
+export function describeDatabasePort(port: PortConfig, { TaskTemplate }: ServiceSpec): string {
+  return `port ${port.TargetPort ?? 0} (${findDatabase(port, TaskTemplate.ContainerSpec.Image)})`;
 }

@@ -119,7 +119,9 @@ export function deduplicatePorts(ports: readonly Port[]): readonly Port[] {
 /** Returns the label that restricts published ports to their host addresses. */
 export function getAddressLabels(published: readonly Port[], image: string): Readonly<Record<string, string>> {
   if (published.some(isRestricted)) return { [publishOnLabel]: getHostAddresses(published).join() };
-  const databasePorts = published.filter(({ target = 0 }) => isDatabasePort(target, image));
+  const databasePorts = published.filter(({ target = 0, protocol = "tcp" }) =>
+    isDatabasePort({ TargetPort: target, Protocol: protocol }, image),
+  );
   const isRequested = databasePorts.length > 0 && databasePorts.every(({ host_ip }) => host_ip === allAddresses);
   return isRequested ? { [publishOnLabel]: "all" } : {};
 }

@@ -19,13 +19,17 @@ export const managerFeature: ManagerFeature = {
 function rejectNewDatabasePort(spec: ServiceSpec, { service, isRollback }: ServiceCheck): void {
   // A rollback is never rejected, and `skein takeover` moves ports that Swarm has already published.
   if (isRollback === true || [spec, service?.spec].some((each) => each?.Labels[switchLabel] !== undefined)) return;
-  const added = listOpenDatabasePorts(spec).find((port) => !isAlreadyOpen(service, port));
+  const open = listOpenDatabasePorts(spec);
+  const added = open.find((port) => !isAlreadyOpen(service, port));
   if (added === undefined) return;
   const mapping = `${added.PublishedPort || ""}:${added.TargetPort}`;
+  // The client requests all addresses only if every database port does, so `added` may already have its address.
+  const numbers = [...new Set(open.map(({ TargetPort }) => TargetPort))];
+  const others = numbers.length > 1 ? `. Each of the ports ${numbers.join(", ")} needs the address` : "";
   throw invalid(
     `service ${spec.Name}: ${describeDatabasePort(added, spec)} needs an explicit address, because a published port is reachable from the internet, even through a host firewall. ` +
       `Other services reach it without a published port, and so does skein port-forward. To publish it, set the service label ${publishOnLabel} to 127.0.0.1, a subnet or "all". ` +
-      `skein stack deploy also accepts "127.0.0.1:${mapping}" and "0.0.0.0:${mapping}", but docker stack deploy drops that address`,
+      `skein stack deploy also accepts "127.0.0.1:${mapping}" and "0.0.0.0:${mapping}", but docker stack deploy drops that address${others}`,
   );
 }
 

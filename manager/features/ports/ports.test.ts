@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { StackCluster } from "../stacks/test/cluster.ts";
 
 let scenario: ScenarioRunner;
@@ -35,6 +36,22 @@ test.each([
   expect(scenario.run(`create db image=${image} port=${port}`)).toContain(refusal);
   scenario.run(`create db image=postgres-exporter port=${port}`);
   expect(getService().endpoint.ports).toHaveLength(1);
+});
+
+function createWithPorts(Protocol: "tcp" | "udp", ...numbers: readonly number[]): unknown {
+  const Ports = numbers.map((port) => ({ TargetPort: port, PublishedPort: port, Protocol }));
+  const spec = { ...serviceSpec("db", []), EndpointSpec: { Ports } };
+  return scenario.world.turn([{ kind: "createService", spec }]).results[0];
+}
+
+test("names every database port of a service, because each port needs the address", () => {
+  expect(`${createWithPorts("tcp", 5672, 8080, 15_672)}`).toContain("Each of the ports 5672, 15672 needs the address");
+});
+
+test("accepts UDP ports that have the numbers of databases, except the port of Memcached", () => {
+  expect(`${createWithPorts("udp", 11_211)}`).toContain(refusal);
+  createWithPorts("udp", 9042, 9092);
+  expect(getService().endpoint.ports).toHaveLength(2);
 });
 
 test.each(["all", "127.0.0.1"])("publishes a database without an alert when the address is %s", (address) => {

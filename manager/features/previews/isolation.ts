@@ -100,8 +100,9 @@ function listPortProblems(
 ): readonly string[] {
   // The advice of a random port must neither be rejected next, nor drop the address of a private port.
   const isPrivate = preview.parentData !== undefined || parsePublishOn(Labels) !== undefined;
-  return (EndpointSpec?.Ports ?? []).flatMap(({ PublishedPort, TargetPort = 0 }) => {
-    const mayBePublic = !isPrivate && !isDatabasePort(TargetPort, TaskTemplate.ContainerSpec.Image);
+  return (EndpointSpec?.Ports ?? []).flatMap((port) => {
+    const { PublishedPort, TargetPort = 0 } = port;
+    const mayBePublic = !isPrivate && !isDatabasePort(port, TaskTemplate.ContainerSpec.Image);
     const random = mayBePublic ? `, or "ports: !override [${TargetPort}]" for a random port` : "";
     return PublishedPort ? `port ${PublishedPort} is fixed: set "ports: !reset []"${random}` : [];
   });
