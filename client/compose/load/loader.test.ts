@@ -282,6 +282,20 @@ describe("YAML tags in a later file", () => {
     });
   });
 
+  test.each([
+    ["http: !override { host: b.test, port: 81 }", { "http.host": "b.test", "http.port": "81", canary: "1" }],
+    ["http: !reset null", { canary: "1" }],
+    ["http: !reset null, canary: { replicas: !reset null }", {}],
+    [
+      "http: { auth: !reset null, api: !reset null }",
+      { "http.host": "a.test", "http.port": "80", "http.api2.host": "a.test", canary: "1" },
+    ],
+  ])("applies the tags within x-skein: %s", (over, keys) => {
+    const http = "{ host: a.test, port: 80, auth: off, api: { host: a.test }, api2: { host: a.test } }";
+    const files = [web(`x-skein: { http: ${http}, canary: { replicas: 1 } }`), web(`x-skein: { ${over} }`)];
+    expect(load(files).compose.services?.["web"]?.["x-skein"]).toEqual(keys);
+  });
+
   test("can remove a whole service or an inherited value", () => {
     const text = `services:
       base: { image: nginx, dns: [1.1.1.1], hostname: a }

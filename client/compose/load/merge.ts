@@ -3,6 +3,7 @@ import { resolve } from "../path.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import type { FileObject } from "../schema/secret-config.ts";
 import { getCanonicalPath } from "../schema/shorthand-keys.ts";
+import { listKeysWithin } from "../schema/skein-keys.ts";
 import type { Path } from "../source-location.ts";
 import { isMapping, withoutValueAt } from "../tree.ts";
 
@@ -138,8 +139,13 @@ function omitUndefined<Fields extends object>(
  * merging the preceding files.
  */
 export function omitReplacedPaths(earlier: Compose, replaced: readonly Path[]): Compose {
-  const keptEntries = replaced.map((path) =>
-    path[0] === "services" ? [...path.slice(0, 2), ...getCanonicalPath(path.slice(2))] : path,
-  );
-  return keptEntries.reduce(withoutValueAt<Compose>, earlier);
+  return replaced.flatMap((path) => listParsedPaths(earlier, path)).reduce(withoutValueAt<Compose>, earlier);
+}
+
+/** The parser moves shorthand keys, and flattens `x-skein`, so a path in the file can differ from the parsed paths. */
+function listParsedPaths(compose: Compose, path: Path): readonly Path[] {
+  const [section, name = "", key, ...rest] = path;
+  if (section !== "services" || key === undefined) return [path];
+  if (key !== "x-skein" || rest.length === 0) return [[section, name, ...getCanonicalPath(path.slice(2))]];
+  return listKeysWithin(compose.services?.[name]?.[key] ?? {}, rest).map((each) => [section, name, key, each]);
 }

@@ -1,7 +1,7 @@
 import { accessKeys, routeKeys } from "../../../model/http/route.ts";
 import { checkNames, checkSettings } from "../../../model/labels/checks.ts";
 import { findClosestWord } from "../../text/strings.ts";
-import { attempt, childLocation, fail, type SourceLocation } from "../source-location.ts";
+import { attempt, childLocation, fail, type Path, type SourceLocation } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
 import { type Parser, parseBooleanWord } from "./parsers.ts";
 
@@ -20,6 +20,15 @@ const listFormats = new Map<string, (items: readonly string[]) => string>([
   ["release.command", JSON.stringify],
   ["release.entrypoint", JSON.stringify],
   ["release.wait-for", (names) => names.join(",")],
+]);
+
+/**
+ * The compose keys whose label has another name. A YAML key cannot hold both a scalar and a mapping, and `canary` and
+ * `standby` already hold the other settings.
+ */
+const renamedKeys: ReadonlyMap<string, string> = new Map([
+  ["canary.replicas", "canary"],
+  ["standby.every", "standby"],
 ]);
 
 const booleanKeys: readonly string[] = ["schedule.suspend", "stopped", "take-ports"];
@@ -81,6 +90,12 @@ export function isRemovableOption(key: string): boolean {
   return removableKeys.includes(splitRouteKey(key)?.setting ?? "");
 }
 
+/** Returns the flattened keys that are at or below a path in `x-skein`. */
+export function listKeysWithin(keys: Labels, path: Path): readonly string[] {
+  const own = path.join(".");
+  return Object.keys(keys).filter((key) => key === (renamedKeys.get(own) ?? own) || key.startsWith(`${own}.`));
+}
+
 /** Converts flattened `x-skein` keys to service labels. */
 export function toSkeinLabels(keys: Labels | undefined): Labels {
   return Object.fromEntries(Object.entries(keys ?? {}).map(([key, value]) => [`skein.${key}`, value]));
@@ -107,11 +122,8 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   if (checkNames.some((name) => name === key)) return flattenCheck(value, key, location);
   if (isMapping(value)) return flattenKeys(value, `${key}.`, location);
   if (key === "backup.volumes" && Array.isArray(value) && value.every(isScalar)) return [[key, value.join(",")]];
-  // The compose key `canary.replicas` corresponds to the label `canary`. The names differ because a YAML key cannot
-  // hold both a scalar and a mapping, and `canary` already holds the other canary settings. The same applies to
-  // `standby.every`.
-  if (key === "canary.replicas" && isScalar(value)) return [["canary", String(value)]];
-  if (key === "standby.every" && isScalar(value)) return [["standby", String(value)]];
+  const renamed = renamedKeys.get(key);
+  if (renamed !== undefined && isScalar(value)) return [[renamed, String(value)]];
   if (booleanKeys.includes(key) && isScalar(value)) return [[key, formatBoolean(value)]];
   const formatList = listFormats.get(key);
   if (formatList !== undefined && Array.isArray(value))
@@ -123,17 +135,23 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
 
 function flattenRoute(value: unknown, key: string, location: SourceLocation): Entries {
   location.source.onChoice?.(location.path, "key", routeKeys);
-  if (isMapping(value) && Object.keys(value).length > 0) return flattenKeys(value, `${key}.`, location);
+  if (hasSettings(value, location)) return flattenKeys(value, `${key}.`, location);
   const hint = Array.isArray(value) ? ". To add more routes, name them: {api: {host: …, port: …}}" : "";
   return fail(location, `must be a mapping such as {host: shop.example.com, port: 3000}${hint}`);
 }
 
 function flattenCheck(value: unknown, key: string, location: SourceLocation): Entries {
   location.source.onChoice?.(location.path, "key", checkSettings);
-  if (!isMapping(value) || Object.keys(value).length === 0)
+  if (!hasSettings(value, location))
     return fail(location, `must be a mapping such as {http: ":8080/${key}"}, {tcp: 5432} or {command: ./check}`);
   for (const setting of Object.keys(value)) requireKnownKey(setting, checkSettings, childLocation(location, setting));
   return flattenKeys(value, `${key}.`, location);
+}
+
+/** A mapping whose keys are all tagged with `!reset` arrives here empty. */
+function hasSettings(value: unknown, { path, source }: SourceLocation): value is object {
+  const isBelow = (tagged: Path): boolean => tagged.length > path.length && path.every((key, at) => key === tagged[at]);
+  return isMapping(value) && (Object.keys(value).length > 0 || source.replaced.some(isBelow));
 }
 
 function requireKnownKey(key: string, knownKeys: readonly string[], location: SourceLocation): void {
