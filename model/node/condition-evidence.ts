@@ -3,6 +3,7 @@ import type { ConditionKind } from "./condition.ts";
 import { getHostname } from "./description.ts";
 import { getFlappingEnd } from "./flapping.ts";
 import type { Node } from "./node.ts";
+import { getEncryptionFix } from "./reachability.ts";
 
 /** A sign that a node has a condition. */
 export interface Evidence {
@@ -84,7 +85,8 @@ function findIsolatedNodes(nodes: readonly Node[]): readonly Evidence[] {
   return nodes.flatMap((node): readonly Evidence[] => {
     const witnesses = reports.get(node)?.length ?? 0;
     if (!reachesNoNode(node) && witnesses * 2 <= nodes.length) return [];
-    const detail = `overlay traffic cannot reach the node at ${node.dataPathAddress}`;
+    const fix = getEncryptionFix(node);
+    const detail = `overlay traffic cannot reach the node at ${node.dataPathAddress}${fix === undefined ? "" : `: ${fix}`}`;
     return [{ kind: "no-data-path", node, detail, isConfirmed: witnesses > 0 }];
   });
 }

@@ -46,13 +46,19 @@ export function getUnreachableReason(node: Node): string | undefined {
     return isBehindNat ? "it is behind NAT, and its connectivity check has not finished yet" : undefined;
   if (reachability === "workers" && !isBehindNat) return undefined;
   const prefix = `overlay traffic cannot reach it at ${dataPathAddress}`;
-  const { phase } = node.description?.encryption ?? {};
-  if (phase === "on" || phase === "switching")
-    return `${prefix}: the cluster is encrypted, so open WireGuard's port (4790/udp by default) between the nodes (\`skein doctor\` has details)`;
+  const encryptionFix = getEncryptionFix(node);
+  if (encryptionFix !== undefined) return `${prefix}: ${encryptionFix} (\`skein doctor\` has details)`;
   const fix = connectsThroughNat(node)
     ? `it connects from ${status.address}, so rejoin the node with --advertise-addr set to that address (1:1 NAT), or enable encryption for the swarm`
     : "check the address and open the data plane's UDP port (`skein doctor` has details)";
   return `${prefix}: ${fix}`;
+}
+
+/** A firewall that was set up for Swarm leaves WireGuard's port closed. Returns undefined if the node does not use it. */
+export function getEncryptionFix({ description }: Node): string | undefined {
+  const { phase } = description?.encryption ?? {};
+  if (phase !== "on" && phase !== "switching") return undefined;
+  return "the cluster is encrypted, so open WireGuard's port (4790/udp by default) between the nodes";
 }
 
 /**

@@ -6,6 +6,7 @@ import { listIngressNodes } from "../../../model/http/ingress-node.ts";
 import { type EncryptionPhase, getVni, type NodeEncryption } from "../../../model/network/encryption.ts";
 import { getEncryptionStatus } from "../../../model/network/encryption-progress.ts";
 import type { Network } from "../../../model/network/network.ts";
+import { collectEvidence } from "../../../model/node/condition-evidence.ts";
 import { versionLabel } from "../../../model/node/node.ts";
 import { getUnreachableReason } from "../../../model/node/reachability.ts";
 import { parseDescription } from "../../../model/parse/node-message.ts";
@@ -219,6 +220,7 @@ test("names WireGuard's port when a node of an encrypted cluster is unreachable"
   const description = { ...assertPresent(node.description, "the description"), meshReach: "none" } as const;
   for (const address of [node.dataPathAddress, "203.0.113.9"])
     expect(getUnreachableReason({ ...node, description, status: { ...node.status, address } })).toContain("4790/udp");
+  expect(collectEvidence([{ ...node, description }], 0)[0]?.detail).toContain("4790/udp");
 });
 
 test("switches an existing cluster on public addresses once its last node is upgraded", () => {
