@@ -139,3 +139,28 @@ test("a node that reboots without a leader still encrypts", async () => {
       await expect.poll(() => onHost(host, `${curl} || true`), polling).toContain(secret);
   });
 });
+
+test("a public node that joins a private cluster forwards no request until WireGuard's port is open", async () => {
+  await freshLab({ managers: 1, workers: 2 });
+  await on("w2", "swarm leave --force");
+  await on("m1", "node rm --force w2");
+  await deploy();
+  await onHost("w2", "ip address add 203.0.113.3/32 dev eth0");
+  for (const host of ["m1", "w1"]) await onHost(host, "ip route add 203.0.113.3 dev eth0");
+  await onHost(
+    "w2",
+    "nft 'table inet closed { chain in { type filter hook input priority 0; udp dport 4790 drop; }; }'",
+  );
+  const curl = `curl -s -m 3 http://${lab.host("w2").address}:8080/ || true`;
+  const work = async (): Promise<void> => {
+    const token = await on("m1", "swarm join-token -q worker");
+    await on("w2", `swarm join --advertise-addr 203.0.113.3 --token ${token} ${lab.host("m1").address}:2377`);
+    const status = `curl -s --unix-socket ${lab.endpoint("m1").replace("unix://", "")} http://skein/skein/v1/encryption`;
+    await expect.poll(() => onHost("m1", status), polling).toContain("node w2 does not reach");
+    expect(await onHost("client", curl)).toBe("");
+    await fetchBothWays();
+    await onHost("w2", "nft delete table inet closed");
+    await expect.poll(() => onHost("client", curl), polling).toContain(secret);
+  };
+  expect(await capturePackets("w2", work)).not.toContain(secret);
+});
