@@ -82,12 +82,20 @@ afterAll(async () => {
   await lab.down();
 });
 
-test.each(["w1", "w2"])("refreshes the copy while %s is downgraded", async (host) => {
-  await restart(host, "older");
+test("refreshes the copy while the task's node is downgraded", async () => {
+  await restart("w1", "older");
   const since = Date.now();
   await untilStandby(({ Copy }) => Date.parse(Copy?.CapturedAt ?? "") > since);
-  await restart(host, "current");
+  await restart("w1", "current");
   await untilStandby(({ Error: error }) => error === undefined);
+});
+
+test("keeps the copy while its node is downgraded, because that node stores no restore points", async () => {
+  await restart("w2", "older");
+  const { Copy } = await untilError(/restore points\): upgrade w2 first/);
+  expect(Copy).toBeDefined();
+  await restart("w2", "current");
+  await untilStandby((status) => status.Error === undefined && status.Copy?.CapturedAt !== Copy?.CapturedAt);
 });
 
 test.each([

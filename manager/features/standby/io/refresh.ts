@@ -5,6 +5,7 @@ import type { NodeId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { StandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { pullLabel } from "../../../../model/labels/service.ts";
+import { describeUnsupportedWork, hasOlderVersion } from "../../../../model/node/version.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { outsideDataQuery } from "../../../../model/parse/node-queries.ts";
@@ -138,6 +139,7 @@ export class Refresh {
       this.#result = { ...this.#result, capturedAt: stagedAt, filledVolumes };
       return;
     }
+    this.#rejectOlderTarget();
     this.#rejectFutilePause(source);
     const captureId = `${stagedAt}-${Math.floor(this.#port.random.fraction() * 2 ** 32)}`;
     const mayBeEmpty = filledVolumes.length === 0;
@@ -194,6 +196,13 @@ export class Refresh {
     // A kept copy is not deduplicated, so a second one could fill the disk.
     const mayRefuse = !listCompleteStandbys(view, serviceId, slot).some(isKeptForUser);
     return request && { ...request, ...(writers && { writers }), wasEmpty: emptyVolume !== undefined, mayRefuse };
+  }
+
+  /** Such a node would overwrite its copy without a restore point, even after a wipe. */
+  #rejectOlderTarget(): void {
+    const description = this.#port.view().node(this.#standby.to)?.description;
+    if (this.#standby.capturedAt !== undefined && hasOlderVersion(description))
+      throw new Error(describeUnsupportedWork(description, "restore points"));
   }
 
   #rejectFutilePause({ expectedPauseMs }: StageReport): void {
