@@ -16,7 +16,6 @@ export const exportBackup = command({
   examples: [
     ["skein backup export shop_db > shop.sql", "Save the newest dump"],
     ["skein backup export --backup k3v9 shop_web /uploads/logo.png > logo.png", "Get one file from an older backup"],
-    ["skein backup export shop_web /uploads | tar -tvf -", "List the files of a directory"],
   ],
   next: "skein backup ls SERVICE",
   flags: { backup, slot, target },

@@ -25,7 +25,6 @@ export const run = command({
     "Back up a service's volumes according to its skein.backup labels, and wait until the backup is complete. " +
     "For a stack, back up each of its services that has data. With --cluster and --target, back up the cluster state instead.",
   examples: [
-    ["skein backup run shop_db", "Back up every replica of a service"],
     ["skein backup run shop", "Back up all data of a stack"],
     ["skein backup run --cluster --target offsite", "Back up the cluster state"],
   ],

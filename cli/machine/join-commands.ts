@@ -45,7 +45,6 @@ export const init = command({
     "current context, and run 'skein doctor'. The user must be root or be allowed to use sudo. If the command is interrupted, run it again. " +
     "With --restore, rebuild a lost cluster from its backups instead. Its services stay stopped unless you add --resume.",
   examples: [
-    ["skein machine init --no-vote ops@m1 ops@m2", "Create a cluster on two servers"],
     ["skein machine init --name prod ops@m1 ops@m2 ops@m3 ops@w1", "Create a cluster with three managers and a worker"],
     [
       "skein machine init --restore s3:https://s3.example.com/backups --key-file backup.key --resume ops@m1",

@@ -37,6 +37,12 @@ async function apply(file: Document, stack: string, [what, value]: Change): Prom
   else if (!what.includes(" ")) file.setIn(path, file.createNode(value));
   const { exitCode, stderr } = await (what.includes(" ") ? run(what) : deploy(file, stack));
   expect(exitCode, `${what}: ${stderr}`).toBe(0);
+  // These nodes run no backup jobs, so the backup before a database's new image would last until its deadline.
+  for (const { id } of [...cluster.world.state.unfinishedBackupRuns()]) {
+    expect(what).toBe("services.db.image");
+    cluster.world.mustRun({ kind: "cancelBackupRun", id });
+    cluster.runTasks();
+  }
   for (const { id, nodeId, desiredState, status } of [...cluster.world.state.tasks()]) {
     if (desiredState !== "complete" || status.state !== "running") continue;
     const report = { taskId: id, state: "complete", timestamp: cluster.world.now, message: "", exitCode: 0 };
