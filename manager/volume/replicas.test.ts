@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { isLive } from "../../model/task/task.ts";
 import { getAnonymousVolumeName } from "../../model/volume/anonymous-name.ts";
 import { listHiddenDirectories } from "../control/gate/anonymous-volumes.ts";
+import { planRestoreJob } from "../features/backups/restore-plan.ts";
 import { getLocalRestart } from "../features/restarts/rule.ts";
 import { simulateOutage } from "../plan/outage.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
@@ -260,6 +261,17 @@ describe("anonymous volumes", () => {
     keep("/data", "mounted");
     run("update db image=redis:8");
     expect(newest()).toMatchObject({ nodeId: "w1", desiredState: "ready" });
+  });
+
+  test.each([
+    ["mounted", 0],
+    ["data", 1],
+  ])("with the content %s cause %i warnings in a restore that leaves them out", (content, count) => {
+    const { keep, state } = start("image=mongo:7 volume=data:/data/db");
+    keep("/data/configdb", content);
+    const backup = { parts: [{ volume: "data", snapshot: "s" }] };
+    const input = { kind: "restore", service: state.serviceByName("db"), slot: 1, nodeId: "w1", backup };
+    expect(planRestoreJob(state, input, "run").warnings).toHaveLength(count);
   });
 
   test("cannot be claimed under the name of another service's volume", () => {

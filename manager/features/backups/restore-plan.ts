@@ -32,6 +32,7 @@ import { isAwaitingFirstReplicas } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag, formatUseSpareCopy } from "../../volume/hints.ts";
 import { findReplacements, findReplicaCopies } from "../../volume/replica-copies.ts";
+import { holdsReplica, listDataMounts } from "../../volume/replicas.ts";
 import { isSidecar, listWritableSources } from "../../volume/sidecars.ts";
 import { findLastNode, listSlots, locateReplica } from "../../volume/slot-data.ts";
 
@@ -124,11 +125,19 @@ export function planRestoreJob(
           `volume ${name} is shared and was already recovered on this node, so it keeps its current data: to replace that data, run "skein backup restore" afterwards`,
       ),
       ...newVolumes
-        .filter((volume) => !isRestored(volume) && !isRuntimeDirectory(volume.path))
+        .filter((volume) => !isRestored(volume) && !isRuntimeDirectory(volume.path) && !isUnused(view, input, volume))
         .map(({ name }) => `volume ${name} is not in the backup and ${effect}`),
       ...unusedParts.map(({ volume }) => `volume ${volume} is not restored, because the service no longer mounts it`),
     ],
   };
+}
+
+/** Whether this is a volume that the image declares and never writes to, such as MongoDB's /data/configdb. */
+function isUnused(view: View, { service, slot, nodeId }: RestoreInput, { name }: ReplicaVolume): boolean {
+  const lastNodeId = findLastNode(view, { service, slot }) ?? nodeId;
+  return listDataMounts(view, service, slot, lastNodeId).some(
+    (mount) => mount.name === name && !holdsReplica(view, service, mount, lastNodeId),
+  );
 }
 
 /**

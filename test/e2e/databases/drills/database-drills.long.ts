@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { afterAll, beforeAll, test } from "vitest";
+import { afterAll, beforeAll, test, vi } from "vitest";
 import { ensureImage, type ImageFile } from "../../../../deploy/lab/engine-images.ts";
 import type { ServiceFailover } from "../../../../model/api/volume-responses.ts";
 import { createFastRepository } from "../../../../worker/features/backups/test/fast-repository.ts";
@@ -18,6 +18,9 @@ import { stopDuringTransfer } from "./transfer.ts";
  * for Docker's default health check interval. All databases move to w2, which then loses power once, together with
  * w1, in the middle of a refresh of a copy on w1.
  */
+
+// The barriers need all drills to run at once, and the default limit is five.
+vi.setConfig({ maxConcurrency: drillCases.length });
 
 const directory = mkdtempSync(`${tmpdir()}/skein-drills-`);
 let disks: readonly VolumeDisk[] = [];
