@@ -13,12 +13,13 @@ import { previousSkeind } from "../e2e/upgrade/previous-version.ts";
 
 const directory = mkdtempSync(`${tmpdir()}/skein-compose-upgrade-`);
 
-function writeProject(): void {
+function writeProject(extensions: object = {}): void {
   const text = readFileSync(new URL("containers.yml", import.meta.url), "utf8");
   const file = parse(text, { merge: true }) as Readonly<Record<string, Readonly<Record<string, object>>>>; // A compose file.
   const { services = {}, "x-base": base } = file;
   const project = {
     ...omit(file, ["x-env-file-format"]),
+    ...extensions,
     services: {
       ...omit(services, ["cleared", "once"]),
       mounts: { ...services["mounts"], tmpfs: "/mnt/defaults:rw,noexec,size=1m" },
@@ -74,7 +75,9 @@ test("restarts nothing during the upgrade, or when the previous CLI deploys agai
   expect(await listRestartedServices(upgrade)).toEqual([]);
 });
 
-test("restarts nothing when the current CLI deploys again", async () => {
+test("restarts nothing when the current CLI deploys again, after the changelog's step for env files", async () => {
+  await expect(deploy()).rejects.toThrow("x-env-file-format: raw");
+  writeProject({ "x-env-file-format": "raw" });
   expect(await listRestartedServices(deploy)).toEqual([]);
   expect(await skein("m1", "stack", "history", "shop")).toMatch(/^1\b/m);
 });
