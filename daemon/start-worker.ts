@@ -18,7 +18,7 @@ import { listTcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 import type { DataPlane } from "../worker/data-plane.ts";
 import { toNodeDescription } from "../worker/engine/description.ts";
 import type { Engine } from "../worker/engine/engine.ts";
-import type { ProxyLoader } from "../worker/features/registry.ts";
+import { createStateReader, type ProxyLoader } from "../worker/features/registry.ts";
 import { createProber, type Prober } from "../worker/io/executor/probe.ts";
 import { removeContainers } from "../worker/io/executor/remove-containers.ts";
 import type { Log } from "../worker/io/log.ts";
@@ -185,6 +185,5 @@ export function createStateBackupReader(options: {
   readonly secretsDirectory?: string;
 }): StateBackupReader {
   const directory = join(options.secretsDirectory ?? getMemoryDirectory(options.stateDir, "secrets"), "backup");
-  return async (request, signal) =>
-    (await import("../worker/features/registry.ts")).createStateReader(directory)(request, signal);
+  return createStateReader(directory);
 }
