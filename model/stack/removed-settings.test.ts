@@ -13,6 +13,11 @@ test("lists removed settings, but not changed settings or a renamed route", () =
     "skein.release.command": value,
   });
   const before = { ...route("skein.http"), ...others("1m") };
-  expect(listRemovedSettings(before, {})).toEqual(["route a.test/api", "backups", "standby copies", "release command"]);
+  expect(listRemovedSettings(before, {})).toEqual([
+    "route a.test/api",
+    "own backup target",
+    "standby copies",
+    "release command",
+  ]);
   expect(listRemovedSettings(before, { ...route("skein.http.api"), ...others("2m") })).toEqual([]);
 });

@@ -3,7 +3,8 @@ import { parseStoredRoutes } from "../http/route.ts";
 import { probeLabels } from "../labels/checks.ts";
 
 const settingsByLabel = {
-  "skein.backup.to": "backups",
+  // The default target may take over the backups.
+  "skein.backup.to": "own backup target",
   "skein.standby": "standby copies",
   "skein.release.command": "release command",
   ...Object.fromEntries(probeLabels.map((label) => [label, `${label.split(".")[1]} check`])),
