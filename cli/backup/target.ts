@@ -6,6 +6,7 @@ import { decodeText } from "../../client/text/encoding.ts";
 import { optionalField } from "../../client/text/strings.ts";
 import type { TargetRequest, TargetSummary } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
+import { yesFlag } from "../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
 import { removeEach } from "../for-each-name.ts";
 import { readFileLimited } from "../read-limited.ts";
@@ -106,6 +107,7 @@ export const update = command({
     "create-repository": stringFlag(
       'Let the next backup create a lost repository again, such as "stacks/shop", or "all"',
     ),
+    yes: yesFlag,
   },
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
+import { everyLoss } from "../../../../base/loss-names.ts";
 import { findBackups } from "../../../../model/backup/stored-backup.ts";
 import { findProblems } from "../../../api/overview/problem.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
@@ -158,4 +159,21 @@ test("restores the dump of a preset in a scratch container without a trial, and 
   simulation.wait(7 * dayMs).restore("restoreService", "w1");
   simulation.settle();
   expect([...jobs.values()]).toEqual([expect.stringContaining("mariadb-dump"), undefined]);
+});
+
+test.each<[string, object, string | undefined]>([
+  ["ends the default backups", { isDefault: undefined }, "accept=backups:db"],
+  ["ends the backups of the cluster state", { clusterState: undefined }, "accept=backups:offsite+cluster"],
+  ["shortens their retention", { clusterState: { schedule: "@daily", keep: "1d" } }, "keeps only 1d"],
+  ["keeps them longer", { clusterState: { schedule: "@hourly", keep: "365d" } }, undefined],
+])("checks a target update that %s for losses", (_, change, refusal) => {
+  const simulation = setDefault(deploy()).wait(2 * dayMs);
+  const update = (settings: object, accept: readonly string[] = []): void => {
+    const version = simulation.state.backupTarget("offsite")?.meta.version ?? 0;
+    const target = { ...targetSettings, isDefault: true, clusterState: { schedule: "@daily" }, ...settings };
+    simulation.run({ kind: "updateBackupTarget", id: "offsite", version, target, by: "root", accept });
+  };
+  update({});
+  if (refusal !== undefined) expect(() => update(change)).toThrow(refusal);
+  update(change, refusal === undefined ? [] : [everyLoss]);
 });

@@ -4,7 +4,7 @@ import { invalid, precondition, SkeinError } from "../../../../base/error.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
 import { type BackupRun, hasGoodBackup, type SlotStatus } from "../../../../model/backup/run.ts";
 import { type BackupTarget, getTargetKind } from "../../../../model/backup/target.ts";
-import type { CommandResult } from "../../../../model/cluster/command.ts";
+import type { Command, CommandResult } from "../../../../model/cluster/command.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import { backupLabel, isBackupOff } from "../../../../model/labels/features/backups.ts";
 import { listActiveSpecs } from "../../../../model/release/hold.ts";
@@ -13,6 +13,7 @@ import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import { done } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";
+import { passGate } from "../../../control/gate/gate.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { findScheduledTarget } from "../covered-services.ts";
 import {
@@ -24,6 +25,7 @@ import {
   maxRecordedNodes,
 } from "../known-repositories.ts";
 import { listUnfinishedRuns } from "./runs.ts";
+import { listTargetLosses } from "./target-losses.ts";
 
 const maxBackupTargets = 20;
 
@@ -43,9 +45,10 @@ export function addTarget(
 
 export function updateTarget(
   draft: Draft,
-  { id, version, target, createRepository, nodes = {} }: BackupCommand & { kind: "updateBackupTarget" },
+  command: Command & { kind: "updateBackupTarget" },
   { now }: Context,
 ): CommandResult {
+  const { id, version, target, createRepository, nodes = {} } = command;
   const before = requireTarget(draft, id);
   const { meta, url } = before;
   if (meta.version !== version || draft.touched("backupTarget", id)) throw new SkeinError("OUT_OF_SEQUENCE", {});
@@ -59,6 +62,7 @@ export function updateTarget(
     ...target,
     ...(url !== target.url && { nodes }),
   });
+  passGate(listTargetLosses(draft, id), { command, holder: "none" });
   const forgottenPath = url === target.url ? createRepository : allRepositories;
   if (forgottenPath !== undefined) forgetRepository(draft, id, forgottenPath, now);
   return url === target.url ? done : { warnings: ["existing backups are not copied to the new URL"] };
@@ -149,7 +153,7 @@ export function removeTarget(draft: Draft, id: string): CommandResult {
   );
   if (covered !== undefined)
     throw precondition(
-      `backup target ${id} is the default target, and has the backups of service ${covered.spec.Name}: make another target the default, or end these backups with "skein backup target update --default=false ${id}"`,
+      `backup target ${id} is the default target, and has the backups of service ${covered.spec.Name}: make another target the default, or end these backups with "skein backup target update --default=false --yes ${id}"`,
     );
   rejectUnfinishedRuns(draft, id);
   draft.drop("backupTarget", id);
