@@ -1,4 +1,5 @@
 import { invalid, SkeinError } from "../../base/error.ts";
+import type { ServiceId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { proxyPorts } from "../../model/http/claims.ts";
 import { takePortsLabel } from "../../model/labels/service.ts";
@@ -33,12 +34,33 @@ export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Serv
     rejectClusterPort(port, nodes, view.cluster());
     if (spec.Labels[takePortsLabel] !== "true") rejectHostListeners(port, nodes);
   }
-  for (const port of published) {
-    // Any number of services can share a port in host mode.
-    for (const other of view.find("service", port.PublishMode === "host" ? "ingressPort" : "port", portKey(port))) {
-      if (other.id !== own?.id && !yieldsPorts(view, other)) rejectSharedPort(port, other);
-    }
-  }
+  const [shared] = listSharedPorts(view, spec, own?.id);
+  if (shared === undefined) return;
+  const { port, other } = shared;
+  const description = isIngressPort(other, port) ? "as an ingress port" : "as a host-published port";
+  throw invalid(
+    `port '${port.PublishedPort}' is already in use by service '${other.spec.Name}' (${other.id}) ${description}`,
+  );
+}
+
+/**
+ * Lists the spec's ports that another service publishes. Services may share a port only in host mode, because the
+ * scheduler then places their tasks on different nodes.
+ */
+export function listSharedPorts(
+  view: IndexedView,
+  spec: ServiceSpec,
+  ownId: ServiceId | undefined,
+): readonly { readonly port: PortConfig; readonly other: Service }[] {
+  return (spec.EndpointSpec?.Ports ?? [])
+    .filter((port) => (port.PublishedPort ?? 0) > 0)
+    .flatMap((port) =>
+      view
+        .find("service", port.PublishMode === "host" ? "ingressPort" : "port", portKey(port))
+        .filter((other) => other.id !== ownId && !yieldsPorts(view, other))
+        .filter((other) => port.PublishMode !== "host" || isIngressPort(other, port))
+        .map((other) => ({ port, other })),
+    );
 }
 
 /** A preview chooses no port numbers, so it gets another port when a service asks for its port. */
@@ -127,18 +149,8 @@ function rejectHostListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortC
   );
 }
 
-/**
- * Rejects a port that another service publishes. Two services may share a port only in host mode, because the scheduler
- * then places their tasks on different nodes.
- */
-function rejectSharedPort(port: PortConfig, other: Service): void {
-  const otherPorts = [...other.endpoint.ports, ...(getRequestedService(other).spec.EndpointSpec?.Ports ?? [])].filter(
-    (candidate) => (candidate.PublishedPort ?? 0) > 0 && portKey(candidate) === portKey(port),
-  );
-  const ingress = otherPorts.some((candidate) => candidate.PublishMode === "ingress");
-  if (!ingress && port.PublishMode === "host") return;
-  const portDescription = ingress ? "as an ingress port" : "as a host-published port";
-  throw invalid(
-    `port '${port.PublishedPort}' is already in use by service '${other.spec.Name}' (${other.id}) ${portDescription}`,
+function isIngressPort(service: Service, port: PortConfig): boolean {
+  return [...service.endpoint.ports, ...(getRequestedService(service).spec.EndpointSpec?.Ports ?? [])].some(
+    (each) => each.PublishMode === "ingress" && (each.PublishedPort ?? 0) > 0 && portKey(each) === portKey(port),
   );
 }

@@ -18,6 +18,7 @@ import { listRevisions } from "../../model/service/revision.ts";
 import type { ConfiguredService } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isDesiredAlive } from "../../model/task/task.ts";
+import { listSharedPorts } from "./published-ports.ts";
 import type { IndexedView } from "./reads.ts";
 import { listHostSharers, listMovedClaims } from "./routes.ts";
 
@@ -43,7 +44,8 @@ export function resolveServiceRollback(
   const own = moved.length === 0 ? target.spec : { ...target.spec, Labels: omitClaims(target.spec.Labels, moved) };
   const sharers = listHostSharers(view, service);
   const attached = keepNetworks(view, own, requested);
-  const result = keepSettings(view, attached.spec, {
+  const published = keepPorts(view, attached.spec, service);
+  const result = keepSettings(view, published.spec, {
     requested,
     data: findDataSpec(view, service, now),
     working: [isUpdateUnfinished(service) ? previousSpec : requested],
@@ -51,22 +53,20 @@ export function resolveServiceRollback(
     sharers,
   });
   const [exposed] = listExposedRoutes(result.spec.Labels, requested.Labels, sharers);
-  const kept: readonly KeptSetting[] =
-    exposed === undefined
-      ? [...attached.kept, ...result.kept]
-      : [
-          ...attached.kept,
-          ...result.kept,
-          { kind: "access", text: `its routes, because they protect ${exposed.hosts[0]}${exposed.source.route.path}` },
-        ];
+  const kept = [...attached.kept, ...published.kept, ...result.kept];
+  if (exposed !== undefined)
+    kept.push({
+      kind: "access",
+      text: `its routes, because they protect ${exposed.hosts[0]}${exposed.source.route.path}`,
+    });
   const notices = [
     ...describeKeptSettings(requested.Name, kept),
     ...moved.map(({ host, path }) => `${host}${path} stays with the service that took it over`),
   ];
   if (notices.length === 0) return { ...target, kept, notices };
   const spec = withStoppedLabel(exposed ? withRoutesFrom(requested, result.spec) : result.spec, isStopped(target.spec));
-  const version =
-    spec.TaskTemplate === target.spec.TaskTemplate ? { ...target, spec } : findVersion(view, service, spec);
+  const hasSameTasks = spec.TaskTemplate === target.spec.TaskTemplate && spec.EndpointSpec === target.spec.EndpointSpec;
+  const version = hasSameTasks ? { ...target, spec } : findVersion(view, service, spec);
   return { ...version, kept, notices };
 }
 
@@ -87,6 +87,18 @@ function keepNetworks(view: IndexedView, target: ServiceSpec, current: ServiceSp
       TaskTemplate: { ...target.TaskTemplate, Networks: [...remaining, ...added] },
     },
     kept: [{ kind: "network", text: "its current networks, because a network of the older version was removed" }],
+  };
+}
+
+/** A port that is now taken must not leave the service on a broken version. */
+function keepPorts(view: IndexedView, target: ServiceSpec, service: ConfiguredService): KeptResult {
+  const { EndpointSpec } = service.spec;
+  const [taken] = listSharedPorts(view, target, service.id);
+  if (taken === undefined) return { spec: target, kept: [] };
+  const text = `its current ports, because service ${taken.other.spec.Name} now publishes port ${taken.port.PublishedPort}`;
+  return {
+    spec: { ...omit(target, ["EndpointSpec"]), ...(EndpointSpec && { EndpointSpec }) },
+    kept: [{ kind: "network", text }],
   };
 }
 
