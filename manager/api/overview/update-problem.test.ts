@@ -85,9 +85,12 @@ test("clears the problem when a paused update is rolled back manually, but keeps
 });
 
 test("reports why a paused update could not be rolled back", () => {
-  play("create web order=start-first onfail=rollback port=80:80", "work");
-  const problems = play("update web image=web:2 port=none", "create other port=80:80", "report web.1b=failed:7");
-  expect(problems.map(({ cause }) => cause)).toEqual([expect.stringMatching(/exit \(7\); failed to roll back: .*80/)]);
+  play("network front", "create web onfail=rollback network=front", "work", "update web network=", "work");
+  const problems = play("netrm front", "report web.1b=failed:7");
+  expect(problems.map(({ cause }) => cause)).toEqual([
+    expect.stringMatching(/exit \(7\); failed to roll back: .*network of the older version was removed/),
+    "task: non-zero exit (7)", // The service is also not running.
+  ]);
 });
 
 test("does not report a canary that is waiting for promotion as a paused update or a failed revision", () => {
