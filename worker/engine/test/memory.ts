@@ -1,4 +1,5 @@
 import { mkdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
 import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
@@ -212,7 +213,7 @@ export class MemoryEngine implements Engine {
       labels: {},
       plugins: [],
       genericResources: [],
-      directory: "/",
+      directory: tmpdir(),
       registries: this.registries,
     };
   }
