@@ -41,6 +41,10 @@ test.runIf(hasMountNamespaces)(
     await keep(3, "hourly", 8);
     await keep(4, "hourly", 9);
     expect(await listHours()).toEqual([1, 2, 4]);
+    // Whether the stopped restic leaves such a file depends on the timing.
+    await history.read(volume, signal, async (path) =>
+      writeFileSync(`${path}/repository/data/00/00ab-tmp-1`, Buffer.alloc(9 * mib)),
+    );
     await expect(keep(5, "deletion", 40)).rejects.toThrow(/not enough disk space|no space/);
     expect(await listHours()).toEqual([1, 2, 4]);
     expect(getUsedMib()).toBeLessThan(24);

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { readFile } from "node:fs/promises";
+import { glob, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Instant } from "../../../../base/clock.ts";
 import { sum } from "../../../../base/collections.ts";
@@ -169,6 +169,8 @@ export class History {
   /** Deletes everything but these points, including the data of interrupted attempts. */
   async #prune(directory: string, points: readonly StoredPoint[], signal: AbortSignal): Promise<void> {
     await writeIndex(directory, { points, needsPrune: true });
+    // restic never deletes the file that it was writing when it was stopped, and that file would displace restore points.
+    for await (const path of glob("repository/**/*-tmp-*", { cwd: directory })) await rm(join(directory, path));
     const used = points.flatMap(({ parts }) => parts.map(({ snapshotId }) => snapshotId));
     await this.#withRepository(directory, signal, async (repository) => {
       const ids = ((await repository.list([])) ?? []).map(({ id }) => id);
