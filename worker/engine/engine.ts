@@ -5,6 +5,7 @@ import type { EngineAttachment, EngineNetwork } from "../../model/network/contai
 import type { RegistrySettings } from "../../model/registry/settings.ts";
 import type { GenericResource } from "../../model/service/spec.ts";
 import type { LimitName } from "../../model/service/unsupported-limits.ts";
+import type { EngineDiskUsage } from "../../model/usage/disk.ts";
 import type { VolumeMark } from "../../model/volume/mark.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import type { ContainerState, ContainerStatus, Health } from "../container.ts";
@@ -26,6 +27,7 @@ export interface Engine {
    * each boot if live restore is enabled. Throws "away" as soon as the engine has begun to shut down.
    */
   identifyRun(): Promise<string>;
+  measureDisk?(signal: AbortSignal): Promise<EngineDiskUsage>;
   /** Returns the ID of the local image with this name, or undefined if there is none. */
   imageId(image: string): Promise<string | undefined>;
   /**

@@ -2,6 +2,7 @@ import { EngineError, type EngineFailure, isEngineError } from "../../../base/do
 import { DockerHttp, type IdleTimeouts, toUnavailableError } from "../../../base/io/docker-client.ts";
 import { isAnonymousVolumeName } from "../../../model/cluster/volume.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
+import type { EngineDiskUsage } from "../../../model/usage/disk.ts";
 import { isHostPath } from "../../../model/volume/data-mount.ts";
 import type { ContainerStatus } from "../../container.ts";
 import { findDiscardedLimit, findUnsupportedField } from "../container/api-requirements.ts";
@@ -23,6 +24,7 @@ import type {
 } from "../engine.ts";
 import type { ContainerPlan } from "../plan.ts";
 import { withDataPriority } from "./data-priority.ts";
+import { measureEngineDisk } from "./disk-usage.ts";
 import { identifyRun } from "./engine-run.ts";
 import { execInContainer, runHealthCheck } from "./exec.ts";
 import { getImageDirectory, type ImageStoreInfo } from "./image-directory.ts";
@@ -109,6 +111,10 @@ export class DockerEngine implements Engine {
     const info = toEngineInfo(response);
     const plugins = await withManagedPlugins(this.#http, info.plugins);
     return { ...info, plugins, directory: getImageDirectory(response), volumeStoreId: await computeStoreId(response) };
+  }
+
+  async measureDisk(signal: AbortSignal): Promise<EngineDiskUsage> {
+    return await measureEngineDisk(this.#http, await this.info(), signal);
   }
 
   identifyRun(): Promise<string> {
