@@ -1,7 +1,3 @@
-import { NodeQuery } from "../node/query.ts";
-import { sanitizeText } from "../parse/node-message.ts";
-import { choice, count, type Field, objectSchema, readDocument, text } from "../parse/schema.ts";
-
 /** All values are in bytes. */
 export interface DiskUsage {
   /** The used space and the size of the fullest disk on which the engine or skeind stores data. */
@@ -41,16 +37,3 @@ export interface NodeDiskUsage {
   readonly hostname: string;
   readonly disk?: DiskUsage;
 }
-
-const name: Field<string> = { ...text, read: (value, path) => sanitizeText(text.read(value, path) ?? "") };
-const item = objectSchema<DiskItem>(
-  { kind: choice("volume", "log", "layer"), name, bytes: count },
-  { defaults: { kind: "volume", name: "", bytes: 0 } },
-);
-const contents = objectSchema<DiskContents>(
-  { volumes: count, images: count, logs: count, layers: count, largest: item },
-  { defaults: { volumes: 0, images: 0, logs: 0, layers: 0 } },
-);
-const usage = objectSchema<DiskUsage>({ used: count, size: count, contents }, { defaults: { used: 0, size: 0 } });
-
-export const diskUsageQuery = new NodeQuery<null, DiskUsage>("disk-usage", (json) => readDocument(usage, json));
