@@ -64,8 +64,14 @@ export interface BackupRun
   /** For a backup: the operation that waits for it. `specVersion` is the version of the service that is backed up. */
   readonly precedes?:
     | { readonly kind: "restore" }
-    | { readonly kind: "update"; readonly specVersion: number; readonly until: Instant };
-  /** For a backup: the image of the running task. */
+    | {
+        readonly kind: "update";
+        readonly specVersion: number;
+        readonly until: Instant;
+        /** Unless the replica runs, the backup copies its files, and keeps it stopped until then. */
+        readonly replicaState: "running" | "stopped" | "crashed";
+      };
+  /** For a backup: the image that has written the data. */
   readonly image?: string;
   /** The time when the backup run stopped the task. */
   readonly heldAt?: Instant;

@@ -35,15 +35,15 @@ export interface BackupDescription {
   readonly isScheduled?: true;
   /** Set if the backup was made without a retention setting, so that `defaultRetention` may remove it. */
   readonly hasDefaultKeep?: true;
-  /** Set if the backup has the data that a restore has replaced. */
-  readonly precedesRestore?: true;
+  /** Set if the data may be damaged, because a restore has replaced it, or because the database had crashed. */
+  readonly isSuspect?: true;
   /** For a dump: the volumes that the dump command could read. Absent in dumps that 0.1 made. */
   readonly readVolumes?: readonly string[];
 }
 
 const scheduledTag = "scheduled";
 const defaultKeepTag = "keep=default";
-const precedesRestoreTag = "before=restore";
+const suspectTag = "suspect";
 const readVolumeKey = "read";
 
 /** A backup whose snapshots are all present and committed. */
@@ -74,7 +74,7 @@ export function formatTags(
   const flags = [
     description.isScheduled && scheduledTag,
     description.hasDefaultKeep && defaultKeepTag,
-    description.precedesRestore && precedesRestoreTag,
+    description.isSuspect && suspectTag,
   ];
   return [...tags, ...readTags, ...flags.filter((flag) => flag !== undefined)];
 }
@@ -152,7 +152,7 @@ function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
     ...(readVolumes.length > 0 && { readVolumes }),
     ...(first.tags.includes(scheduledTag) && { isScheduled: true }),
     ...(first.tags.includes(defaultKeepTag) && { hasDefaultKeep: true }),
-    ...(first.tags.includes(precedesRestoreTag) && { precedesRestore: true }),
+    ...(first.tags.includes(suspectTag) && { isSuspect: true }),
   };
 }
 
@@ -277,8 +277,8 @@ function selectExpiredBackups(backups: readonly StoredBackup[], options: PruneOp
 
 /**
  * Returns the service's newest backup. A backup under an earlier name counts too, unless it lacks a part
- * of the service's own backup, as it does for a removed service that only shared one of the volumes. The backup
- * before a restore does not count, because a repeated restore would otherwise bring back the damaged data.
+ * of the service's own backup, as it does for a removed service that only shared one of the volumes. A suspect
+ * backup does not count, because a restore would otherwise bring back the damaged data.
  */
 export function findDefaultBackup(
   backups: readonly StoredBackup[],
@@ -286,12 +286,11 @@ export function findDefaultBackup(
   slot: number,
   now: number,
 ): StoredBackup | undefined {
-  const ownBackups = backups.filter((backup) => backup.service === service);
+  const trusted = backups.filter(({ isSuspect }) => isSuspect !== true);
+  const ownBackups = trusted.filter((backup) => backup.service === service);
   const own = findNewestBackup(ownBackups, slot, now);
-  const candidates = backups.filter(
-    ({ parts, precedesRestore }) =>
-      precedesRestore !== true &&
-      (own?.parts ?? []).every(({ volume }) => parts.some((part) => part.volume === volume)),
+  const candidates = trusted.filter(({ parts }) =>
+    (own?.parts ?? []).every(({ volume }) => parts.some((part) => part.volume === volume)),
   );
   return findNewestBackup(candidates, slot, now);
 }

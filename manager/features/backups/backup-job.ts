@@ -22,7 +22,13 @@ import { getNodeName } from "../../../model/node/description.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { compareStates, isLive, isRunning, type Task } from "../../../model/task/task.ts";
-import { findTasksUsingVolumes, listTasks, listVolumes, type Replica } from "../../operations/replica.ts";
+import {
+  findTasksUsingVolumes,
+  hasReplicaStopped,
+  listTasks,
+  listVolumes,
+  type Replica,
+} from "../../operations/replica.ts";
 import { listSlots } from "../../operations/slots.ts";
 import { isOutdated } from "../../plan/reconcile/outdated.ts";
 import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
@@ -79,11 +85,13 @@ interface BackupInput extends Replica {
  * the task is still running.
  */
 export function planBackupJob(view: View, request: BackupInput): VolumesJob | DumpJob | BackupObstacle {
-  const { service, slot, policy, nodeId, runId, now } = request;
+  const { service, slot, policy, nodeId, runId, now, precedes } = request;
   const primary = dumpsPrimary(service.spec) ? findPrimaryTask(view, service) : undefined;
   if (primary !== undefined && "obstacle" in primary) return primary;
   const input = { ...request, slot: primary?.slot ?? slot };
-  const { mode, command } = policy;
+  const replicaState = precedes?.kind === "update" ? precedes.replicaState : "running";
+  // A dump needs a running server. The files of a stopped server are consistent, and its previous image can read them.
+  const { mode, command } = replicaState === "running" ? policy : ({ mode: "pause", command: undefined } as const);
   const tasks = listTasks(view, input).filter(isLive);
   const running = primary ?? tasks.find((task) => isRunning(task) && task.nodeId === nodeId);
   const description: BackupDescription = {
@@ -97,7 +105,7 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
     image: (running?.spec ?? service.spec.TaskTemplate).ContainerSpec.Image,
     ...(input.isScheduled === true && { isScheduled: true }),
     ...(policy.keep === undefined && { hasDefaultKeep: true }),
-    ...(input.precedes?.kind === "restore" && { precedesRestore: true }),
+    ...((precedes?.kind === "restore" || replicaState === "crashed") && { isSuspect: true }),
   };
   const selectedVolumes = selectBackupVolumes(service.spec, listVolumes(view, input, nodeId));
   const inspects = planInspection(view, input, nodeId, selectedVolumes);
@@ -129,6 +137,8 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
   const otherWriter = mode === "stop" ? describeOtherWriter(view, input, { nodeId, volumes }) : undefined;
   if (otherWriter !== undefined) return otherWriter;
   if (mode === "stop") return { kind: "volumes", volumes, inspects, isWarmUp: true };
+  if (replicaState !== "running" && !hasReplicaStopped(view, input, nodeId))
+    return { obstacle: "the task is still stopping", isBrief: true };
   // Wait for tasks that are still starting, because a container that starts during the backup would not be paused.
   if (tasks.some((task) => task.nodeId === nodeId && isAboutToRun(task)))
     return { obstacle: "the task is still starting", isBrief: true };
@@ -136,7 +146,7 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
   const taskIds = findWriters(view, { nodeId, volumes })
     .filter((task) => isInStack(task, service))
     .map(({ id }) => id);
-  const isAutomatic = input.isScheduled === true || input.precedes !== undefined;
+  const isAutomatic = input.isScheduled === true || precedes !== undefined;
   const maxMs = isAutomatic ? policy.maxScheduledPauseMs : policy.maxDowntimeMs;
   const pause = taskIds.length > 0 && { pause: { taskIds, maxMs } };
   return { kind: "volumes", volumes, inspects, isExclusive: true, ...pause };

@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { findDefaultBackup } from "../../../../model/backup/stored-backup.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import { isRunning } from "../../../../model/task/task.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
@@ -10,6 +11,7 @@ import { minuteMs, Simulation } from "./test/simulation.ts";
 const deploy = (...options: readonly string[]): Simulation => new Simulation().deploy("image=postgres:16", ...options);
 const listImages = ({ state }: Simulation): readonly string[] =>
   [...state.tasks()].filter(isRunning).map(({ spec }) => spec.ContainerSpec.Image);
+const files = expect.objectContaining({ volume: "data" });
 const dump = ["skein.backup.dump=postgres", "skein.backup.volumes=data"];
 
 test.each([
@@ -58,11 +60,72 @@ test.each([
   expect(simulation.wait(minuteMs).runs).toEqual([]);
 });
 
-test("makes no backup of a database that does not run", () => {
+test("makes no backup of a database whose node is down", () => {
   const simulation = deploy();
   simulation.setStatus("w1", "down");
   simulation.update("image=postgres:17");
   expect(simulation.runs).toEqual([]);
+});
+
+function crash(simulation: Simulation): void {
+  const [{ id: taskId, nodeId } = expect.unreachable()] = [...simulation.state.tasks()].filter(isRunning);
+  const reports = [{ taskId, state: "failed", timestamp: simulation.leader.now, message: "" } as const];
+  simulation.leader.observe({ kind: "reports", nodeId: nodeId ?? expect.unreachable(), reports });
+  simulation.node("w1").containers.delete(taskId);
+}
+
+/** Each function takes the database down, and returns the changes with which an update starts it again. */
+const outages = {
+  stopped(simulation: Simulation): readonly string[] {
+    simulation.run({ kind: "stopService", id: simulation.service.id, stopped: true });
+    simulation.settle();
+    return ["skein.stopped=false"];
+  },
+  "scaled to zero"(simulation: Simulation): readonly string[] {
+    simulation.update("replicas=0");
+    simulation.settle();
+    return ["replicas=1"];
+  },
+  crashed(simulation: Simulation): readonly string[] {
+    crash(simulation);
+    return [];
+  },
+};
+
+describe.each(Object.entries(outages))("a %s database", (name, takeDown) => {
+  test.each([[[]], [dump], [["skein.backup.mode=stop"]]])("gets a backup of its files first, with %j", (options) => {
+    const simulation = deploy(...options);
+    simulation.backUp();
+    const [earlier] = simulation.settle().backups;
+    const changes = takeDown(simulation);
+    simulation.onStep = () => {
+      const { step, state } = simulation.runs.findLast(({ precedes }) => precedes !== undefined) ?? {};
+      expect(step === "commit" || state === "complete" ? [] : listImages(simulation)).toEqual([]);
+    };
+    simulation.leader.now += 1;
+    simulation.update("image=postgres:17", ...changes);
+    expect(listImages(simulation.wait(20_000))).toEqual(["postgres:17"]);
+    const [backup] = simulation.backups;
+    expect(backup).toMatchObject({ image: "postgres:16", parts: expect.arrayContaining([files]) });
+    // The files of a crashed database may be damaged.
+    const selected = findDefaultBackup(simulation.backups, "db", 1, simulation.leader.now);
+    expect(selected?.id).toBe((name === "crashed" ? earlier : backup)?.id);
+    expect(simulation.run({ kind: "rollBackService", id: simulation.service.id }).warnings).toContainEqual(
+      expect.stringContaining(`--backup ${backup?.id} db`),
+    );
+  });
+
+  test("starts after a limited wait if the backup makes no progress", () => {
+    const simulation = deploy();
+    const changes = takeDown(simulation);
+    simulation.node("w1").work = () => undefined;
+    simulation.update("image=postgres:17", ...changes);
+    simulation.stepUntil(simulation.runs[0]?.id ?? "", "store");
+    simulation.changeLeader((name === "crashed" ? 30_000 : 5 * minuteMs) - 1_000);
+    expect([simulation.runs[0]?.state, listImages(simulation)]).toEqual(["running", []]);
+    simulation.changeLeader(1_000);
+    expect(listImages(simulation.settle())).toEqual(["postgres:17"]);
+  });
 });
 
 /** Starts an update whose backup makes no progress. */
@@ -93,10 +156,7 @@ test("continues the update at once if the user cancels the backup", () => {
 
 test("discards the backup if the task exits, because its replacement may convert the files", () => {
   const simulation = stall();
-  const [{ id: taskId, nodeId } = expect.unreachable()] = [...simulation.state.tasks()].filter(isRunning);
-  const reports = [{ taskId, state: "failed", timestamp: simulation.leader.now, message: "" } as const];
-  simulation.leader.observe({ kind: "reports", nodeId: nodeId ?? expect.unreachable(), reports });
-  simulation.node("w1").containers.delete(taskId);
+  crash(simulation);
   expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17"]);
   expect([simulation.runs[0]?.error, simulation.backups]).toEqual([expect.stringContaining("has stopped"), []]);
 });

@@ -1,12 +1,14 @@
 import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import { formatWaitTime } from "../../../../base/duration.ts";
+import { SkeinError } from "../../../../base/error.ts";
 import type { ServiceId } from "../../../../base/id.ts";
 import { findBackupTarget } from "../../../../model/backup/coverage.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
 import { type BackupRun, getRunSubject } from "../../../../model/backup/run.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { isBackupOff } from "../../../../model/labels/features/backups.ts";
+import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getRequestedService, isReplica } from "../../../../model/release/hold.ts";
 import { isDatabaseService } from "../../../../model/service/database-service.ts";
 import { isSameImage } from "../../../../model/service/same-image.ts";
@@ -14,18 +16,23 @@ import type { ConfiguredService } from "../../../../model/service/service.ts";
 import { findPreview } from "../../../../model/stack/preview.ts";
 import { isLive, isRunning, type Task } from "../../../../model/task/task.ts";
 import { requireRow } from "../../../control/check.ts";
-import type { Replica } from "../../../operations/replica.ts";
+import { listSlotReplicas, type Replica } from "../../../operations/replica.ts";
+import { holdSlot } from "../../../operations/slot-hold.ts";
 import { isOutdated } from "../../../plan/reconcile/outdated.ts";
-import type { Draft } from "../../../store/draft.ts";
+import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
+import { findDataNode } from "../backup-job.ts";
 import { findScheduledTarget } from "../covered-services.ts";
 import { listBackupSlots } from "../primary.ts";
 import { findTaskVersion } from "../task-version.ts";
+import { getHoldReason } from "./hold.ts";
 import { findDuplicateRun, queueRun, type RunContext } from "./runs.ts";
 
 /* Backs up the data before an operation that keeps no copy of it: a restore into a primary, or a database's new image. */
 
 /** Half of the default timeout of a stack's deploy, which leaves the other half for the update. */
 const maxUpdateDelayMs = 5 * 60_000;
+/** The new image may be the fix for a crash. */
+const maxUpdateDelaysMs = { running: maxUpdateDelayMs, stopped: maxUpdateDelayMs, crashed: 30_000 };
 
 /** A preview's data is disposable. A restored cluster may be a drill, which must not write to production's repositories. */
 export function findAutomaticTarget(view: View, { spec }: ConfiguredService): string | undefined {
@@ -42,7 +49,6 @@ export function backUpBeforeRestore(draft: Draft, service: ConfiguredService, co
   return queueBackup(draft, { service, slot: primaryDumpSlot, target, precedes: { kind: "restore" } }, context);
 }
 
-/** A replica that does not run is updated at once, because the new image may be the fix. */
 export function backUpBeforeUpdate(draft: Draft, before: ConfiguredService, context: RunContext): void {
   const current = getRequestedService(requireRow(draft, "service", before.id));
   const isOtherImage = ({ ContainerSpec }: Task["spec"]): boolean =>
@@ -50,15 +56,56 @@ export function backUpBeforeUpdate(draft: Draft, before: ConfiguredService, cont
   if (!isOtherImage(before.spec.TaskTemplate) || !isDatabaseService(before.spec) || isBackupOff(current.spec.Labels))
     return;
   if (findScheduledTarget(draft, before) === undefined) return;
+  const idleState = isStopped(before.spec) || before.spec.Mode.Replicated?.Replicas === 0 ? "stopped" : "crashed";
   for (const slot of listBackupSlots(draft, before)) {
-    const task = listRunningTasks(draft, { service: before, slot }).find(({ spec }) => isOtherImage(spec));
-    const service = task && findTaskVersion(draft, current, task);
+    const running = listRunningTasks(draft, { service: before, slot });
+    const replicaState = running.length > 0 ? "running" : idleState;
+    const task = running.find(({ spec }) => isOtherImage(spec));
+    const service =
+      running.length > 0
+        ? task && findTaskVersion(draft, current, task)
+        : findIdleVersion(draft, before, current, slot);
     const target = service && findAutomaticTarget(draft, service);
-    if (service === undefined || target === undefined) continue;
-    const until = context.now + maxUpdateDelayMs;
-    const precedes = { kind: "update", specVersion: service.specVersion, until } as const;
-    queueBackup(draft, { service, slot, target, precedes }, context);
+    if (service === undefined || target === undefined || !isOtherImage(service.spec.TaskTemplate)) continue;
+    const until = context.now + maxUpdateDelaysMs[replicaState];
+    const precedes = { kind: "update", specVersion: service.specVersion, until, replicaState } as const;
+    const request = { service, slot, target, precedes };
+    if (replicaState === "running") queueBackup(draft, request, context);
+    else queueBackupWithHold(draft, request, context);
   }
+}
+
+/** Returns the version that ran last in the slot, if the files can be backed up now, and restored later. */
+function findIdleVersion(
+  view: View,
+  before: ConfiguredService,
+  current: ConfiguredService,
+  slot: number,
+): ConfiguredService | undefined {
+  const replica = { service: before, slot };
+  if (dumpsPrimary(before.spec) || typeof findDataNode(view, replica) !== "string") return undefined;
+  const task = listSlotReplicas(view, before, slot).findLast(({ status }) => status.runningAt !== undefined);
+  return (task && findTaskVersion(view, current, task)) ?? before;
+}
+
+/** Nothing else would keep the planner from starting the new image. The update never fails because of this backup. */
+function queueBackupWithHold(
+  draft: Draft,
+  request: Replica & { readonly target: string; readonly precedes: BackupRun["precedes"] & { kind: "update" } },
+  context: RunContext,
+): void {
+  const { service, slot, precedes } = request;
+  const nested = createDraft(draft);
+  const run = requireRow(nested, "backupRun", queueBackup(nested, request, context));
+  if (run.state !== "queued" || run.heldAt !== undefined) return;
+  try {
+    holdSlot(nested, service.id, { owner: run.id, slot, reason: getHoldReason(run), until: precedes.until });
+  } catch (error) {
+    if (error instanceof SkeinError) return;
+    throw error;
+  }
+  nested.put("backupRun", { ...run, precedes, heldAt: context.now });
+  mergeDraft(draft, nested);
 }
 
 /** An unfinished backup serves the same purpose, and two backups of a replica would wait for each other. */
@@ -95,7 +142,7 @@ export function findBackupFirstError(
   if (precedes?.kind !== "update" || replica === undefined) return undefined;
   // The clock may also have been set back.
   if (now >= precedes.until || now < precedes.until - 2 * maxUpdateDelayMs)
-    return `the update to a new image has continued without this backup after ${formatWaitTime(maxUpdateDelayMs)}: before the next such update, run "skein backup run ${replica.service.spec.Name}"`;
+    return `the update to a new image has continued without this backup after ${formatWaitTime(maxUpdateDelaysMs[precedes.replicaState])}: before the next such update, run "skein backup run ${replica.service.spec.Name}"`;
   if (step === "commit" || heldAt !== undefined) return undefined;
   // A task with the new image may already be converting the files.
   const isUnchanged = listRunningTasks(draft, replica).some((task) => !isOutdated(task, replica.service, draft));
@@ -106,8 +153,8 @@ export function describeBackupBeforeUpdate(view: View, id: ServiceId): readonly 
   const run = [...view.unfinishedBackupRuns()].find(
     ({ service, precedes }) => service?.id === id && precedes?.kind === "update",
   );
-  if (run === undefined) return [];
+  if (run?.precedes?.kind !== "update") return [];
   return [
-    `service ${run.service?.name} is backed up before it gets the new image, for at most ${formatWaitTime(maxUpdateDelayMs)}: to skip that, find the run with "skein backup runs", and pass it to "skein backup cancel"`,
+    `service ${run.service?.name} is backed up before it gets the new image, for at most ${formatWaitTime(maxUpdateDelaysMs[run.precedes.replicaState])}: to skip that, find the run with "skein backup runs", and pass it to "skein backup cancel"`,
   ];
 }

@@ -60,13 +60,13 @@ export function findBlockingRun(draft: Draft, run: BackupRun): BackupRun | undef
   return listUnfinishedRuns(draft).find((other) => {
     if (other.id === run.id || other.previousBackupId === run.id) return false;
     if (other.id === run.previousBackupId) return true;
-    // A queued restore takes priority over other runs, because the service is usually unavailable until the restore
-    // ends.
-    return (
-      (other.state === "running" || (isRestoreOrRecovery(other) && !isRestoreOrRecovery(run))) &&
-      areConflicting(run, other)
-    );
+    return (other.state === "running" || getPriority(other) > getPriority(run)) && areConflicting(run, other);
   });
+}
+
+/** A service is unavailable while a backup keeps it stopped, and usually also until its restore ends. */
+function getPriority(run: BackupRun): number {
+  return run.heldAt !== undefined ? 2 : isRestoreOrRecovery(run) ? 1 : 0;
 }
 
 function areConflicting(run: BackupRun, other: BackupRun): boolean {
@@ -145,7 +145,8 @@ export function startRun(
     });
     if ("obstacle" in job) return job;
     const task = job.kind === "dump" ? draft.task(job.taskId) : listTasks(draft, replica).find(isRunning);
-    const image = task && { image: task.spec.ContainerSpec.Image };
+    const source = task?.spec ?? (run.precedes && replica.service.spec.TaskTemplate);
+    const image = source && { image: source.ContainerSpec.Image };
     const copy = findBackupCopy(draft, queued, { replica, from: nodeId, now });
     if (copy !== undefined && "obstacle" in copy) return copy;
     if (copy !== undefined && job.kind === "volumes") {
@@ -154,7 +155,7 @@ export function startRun(
       assignJob(draft, onStandby, "store", { kind: "volumes", volumes: job.volumes, standbyId: copy.id, expects });
       return undefined;
     }
-    assignJob(draft, { ...run, ...image }, policy.mode === "stop" ? "warmUp" : "store", {
+    assignJob(draft, { ...run, ...image }, job.kind === "volumes" && job.isWarmUp === true ? "warmUp" : "store", {
       ...job,
       expects: getRepositoryExpectation(draft, run),
     });
