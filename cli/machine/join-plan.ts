@@ -18,7 +18,8 @@ import { createNodeApi, type NodeApi } from "./node-api.ts";
 import { describePackage, type PackageCatalog } from "./package.ts";
 import { type PackageSource, resolvePackages } from "./package-source.ts";
 import { describeEvenManagerCount, hasNoVoteLabel } from "./quorum.ts";
-import { type RebuildRequest, readRebuildStatus } from "./rebuild.ts";
+import type { RebuildRequest } from "./rebuild.ts";
+import { readRebuildStatus } from "./rebuild-data.ts";
 import { getCliMessage } from "./session.ts";
 
 export interface JoinRequest {

@@ -2,15 +2,14 @@ import { omit } from "../../base/collections.ts";
 import { everyLoss } from "../../base/loss-names.ts";
 import { voterLabel } from "../../base/voter-label.ts";
 import { CliError } from "../../client/error.ts";
-import { escapeLine } from "../../client/text/escape.ts";
 import type { Node } from "../../model/api/responses.ts";
-import type { RebuildStatus, RunResponse, RunSummary, TargetRequest, TargetSummary } from "../../model/backup/api.ts";
+import type { TargetRequest, TargetSummary } from "../../model/backup/api.ts";
 import type { RestoreResult } from "../../model/cluster/backup.ts";
 import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
-import { formatResult, runsPath } from "../backup/wait.ts";
 import { addLabels, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
 import type { NodeApi } from "./node-api.ts";
-import { getCliMessage, type Session, waitUntil } from "./session.ts";
+import { readRebuildStatus, rebuildPath, restoreData } from "./rebuild-data.ts";
+import { type Session, waitUntil } from "./session.ts";
 
 /* The steps of `machine init --restore`. Each step can be repeated, so an interrupted command can simply run again. */
 
@@ -22,15 +21,8 @@ export interface RebuildRequest {
   readonly resumes: boolean;
 }
 
-type LostReplica = RebuildStatus["LostReplicas"][number];
-
-const path = "/skein/v1/rebuild";
 const publicAddressLabel = "skein.public-address";
 const nodeTimeoutMs = 300_000;
-
-export function readRebuildStatus(cluster: NodeApi): Promise<RebuildStatus> {
-  return cluster.get<RebuildStatus>(path);
-}
 
 /** Makes the node the only manager of the restored cluster, with all services stopped. */
 export async function restoreState(
@@ -40,7 +32,7 @@ export async function restoreState(
   addresses: { readonly ListenAddr: string; readonly AdvertiseAddr: string },
 ): Promise<void> {
   const query = { listenAddr: addresses.ListenAddr, advertiseAddr: addresses.AdvertiseAddr, backup: backupId };
-  const result = await node.post<RestoreResult>(`${path}?${new URLSearchParams(query)}`, target);
+  const result = await node.post<RestoreResult>(`${rebuildPath}?${new URLSearchParams(query)}`, target);
   const { BackupCreatedAt, Services, PushedImages = 0, Autolock } = result;
   session.log(`Restored the cluster state from ${BackupCreatedAt} (services: ${Services})`);
   if (PushedImages > 0)
@@ -68,12 +60,11 @@ export async function finishRebuild(session: Session, cluster: NodeApi, request:
     successors.set(lost.ID, node.ID);
     await inheritLabels(cluster, node, lost);
   }
-  const failures = await recoverReplicas(session, cluster, successors);
-  if (failures.length > 0) throw new CliError(`The data of these replicas is not restored:\n${failures.join("\n")}`);
+  await restoreData(session, cluster, successors);
   // The leader's gate would warn that these nodes take their standby copies with them.
   for (const { ID } of lostNodes) await cluster.delete(`/nodes/${ID}?force=true&accept=${everyLoss}`);
   if (request.resumes) return await resume(session, cluster);
-  session.log("The data of all replicas is restored, and all services are stopped.");
+  session.log("All backed-up data is restored, and all services are stopped.");
   session.log("After a real loss, run `skein swarm resume`, which starts the services and resumes the backups.");
   session.log(
     "In a drill, never run that command. Start only what is safe to run, with `skein service start SERVICE`.",
@@ -99,55 +90,6 @@ async function inheritLabels(cluster: NodeApi, node: Node, lost: Node): Promise<
   );
 }
 
-/** Returns the failures. A replica that shares a volume may have to wait for the replica that has its backup. */
-async function recoverReplicas(
-  session: Session,
-  cluster: NodeApi,
-  successors: ReadonlyMap<string, string>,
-): Promise<readonly string[]> {
-  const getName = ({ Service, Slot }: LostReplica): string => `${Service}.${Slot}`;
-  const [errors, recovered] = [new Map<string, string>(), new Set<string>()];
-  for (;;) {
-    const lost = (await readRebuildStatus(cluster)).LostReplicas;
-    const next = lost.find((replica) => !errors.has(getName(replica)) && !recovered.has(getName(replica)));
-    if (next === undefined)
-      return lost.map(getName).map((name) => escapeLine(`${name}: ${errors.get(name) ?? "its new node has failed"}`));
-    try {
-      await recoverReplica(session, cluster, next, successors.get(next.NodeID));
-      recovered.add(getName(next));
-      errors.clear();
-    } catch (error) {
-      errors.set(getName(next), getCliMessage(error));
-    }
-  }
-}
-
-async function recoverReplica(
-  session: Session,
-  cluster: NodeApi,
-  { Service, Slot }: LostReplica,
-  nodeId: string | undefined,
-): Promise<void> {
-  const start = (body: object) => cluster.post<RunResponse>(`/skein/v1/services/${Service}/recover`, { Slot, ...body });
-  const [running] = (await cluster.get<readonly RunSummary[]>(`${runsPath}?service=${Service}`)).filter(
-    (run) => run.Kind === "recover" && run.Slot === Slot && run.EndedAt === undefined,
-  );
-  // If the node with the same hostname cannot receive the data, the leader chooses a node, or reports why none can.
-  const { Runs, Warnings } = running
-    ? { Runs: [running.ID], Warnings: [] }
-    : await start({ Node: nodeId }).catch(() => start({}));
-  const readRun = () => cluster.get<RunSummary>(`${runsPath}/${Runs[0]}`);
-  await waitUntil(session, `the data of ${Service}.${Slot}`, Number.POSITIVE_INFINITY, async () => {
-    const { EndedAt, Message = "queued" } = await readRun();
-    return EndedAt === undefined ? Message : undefined;
-  });
-  const run = await readRun();
-  if (run.State === "failed") throw new CliError(run.Error ?? "the recovery failed");
-  session.log(escapeLine(formatResult(run)));
-  for (const warning of [...Warnings, ...(run.Warnings ?? [])])
-    session.log(escapeLine(`Warning: ${Service}.${Slot}: ${warning}`));
-}
-
 async function resume(session: Session, cluster: NodeApi): Promise<void> {
   const { Originals } = await cluster.get<ManagerProbe>("/skein/v1/managers");
   const running = Originals.filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
@@ -156,5 +98,5 @@ async function resume(session: Session, cluster: NodeApi): Promise<void> {
       `The data is restored, but no service was started, because the original cluster is still running at ${running.join(", ")}. In a drill, omit --resume. Otherwise, stop the original managers.`,
     );
   await cluster.post("/skein/v1/resume");
-  session.log("The data of all replicas is restored. The services are starting, and backups have resumed.");
+  session.log("All backed-up data is restored. The services are starting, and backups have resumed.");
 }

@@ -218,5 +218,20 @@ export interface RebuildStatus {
   /** The IDs of the nodes in the backup. */
   readonly PreviousNodes: readonly string[];
   /** The replicas that wait for their data, with the node that had it. */
-  readonly LostReplicas: readonly { readonly Service: string; readonly Slot: number; readonly NodeID: string }[];
+  readonly LostReplicas: readonly {
+    readonly Service: string;
+    readonly Slot: number;
+    readonly NodeID: string;
+    readonly Volumes: readonly string[];
+    /** `optional` if the volumes had no files yet, and `none` if they are exempt from backups. */
+    readonly Source: "backup" | "optional" | "primary" | "none";
+  }[];
+  /** The services whose dump has not been loaded into their primary yet. */
+  readonly PendingDumps: readonly {
+    readonly Service: string;
+    /** The stopped services that must run for the restore: the service itself, and the databases that it depends on. */
+    readonly StoppedServices: readonly string[];
+    /** The reason why the service has no primary. */
+    readonly Obstacle?: string;
+  }[];
 }

@@ -46,6 +46,8 @@ services:
     deploy: { replicas: 3, placement: { max_replicas_per_node: 1 } }
     x-skein:
       ready: { http: ":2379/health" }
+      # After the loss of all servers, a restored etcd would make Patroni wait for members that no longer exist.
+      backup: off
 
 networks:
   election:

@@ -1,20 +1,14 @@
 import { Readable } from "node:stream";
 import { badRequest, getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
-import type { RebuildStatus } from "../../../../model/backup/api.ts";
 import { clusterRepositoryPath } from "../../../../model/backup/target.ts";
 import { applyTargetRequest, parseTargetRequest } from "../../../../model/parse/backup/messages.ts";
-import { getServingService } from "../../../../model/release/hold.ts";
 import type { ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";
 import type { LocalContext, LocalRoute } from "../../../api/local-route.ts";
-import { listVisibleServices } from "../../../api/rows.ts";
-import { listSlots } from "../../../operations/slots.ts";
-import { followsVolumes } from "../../../volume/copies.ts";
-import { findLastNode } from "../../../volume/slot-data.ts";
 import { getRepositoryAccess } from "../io/repository.ts";
-import { isDataLost } from "../restore-plan.ts";
+import { getRebuildStatus } from "./rebuild-status.ts";
 
 /* The routes with which `skein machine init --restore` rebuilds a lost cluster. */
 
@@ -53,21 +47,5 @@ async function restoreFromTarget({ node, readStateBackup }: LocalContext, call: 
 }
 
 async function describeRebuild(rows: ReadBackend): Promise<ApiResponse> {
-  const view = rows.view();
-  const rebuild = view.cluster()?.rebuild;
-  const services = rebuild === undefined ? [] : listVisibleServices(view).filter(followsVolumes).map(getServingService);
-  const replicas = services
-    .filter(({ spec }) => spec.Mode.Replicated !== undefined)
-    .flatMap((service) => listSlots(view, service).map((slot) => ({ service, slot })));
-  return json(200, {
-    InProgress: rebuild !== undefined,
-    PreviousNodes: rebuild?.nodeIds ?? [],
-    LostReplicas: replicas
-      .filter((replica) => isDataLost(view, replica))
-      .map((replica) => ({
-        Service: replica.service.spec.Name,
-        Slot: replica.slot,
-        NodeID: findLastNode(view, replica) ?? "",
-      })),
-  } satisfies RebuildStatus);
+  return json(200, getRebuildStatus(rows.view()));
 }

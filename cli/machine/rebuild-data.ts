@@ -1,0 +1,142 @@
+import { everyLoss } from "../../base/loss-names.ts";
+import { CliError } from "../../client/error.ts";
+import { escapeLine } from "../../client/text/escape.ts";
+import type { RebuildStatus, RunResponse, RunSummary } from "../../model/backup/api.ts";
+import { formatResult, runsPath } from "../backup/wait.ts";
+import type { NodeApi } from "./node-api.ts";
+import { getCliMessage, type Session, waitUntil } from "./session.ts";
+
+/* Brings back the data of each replica in `machine init --restore`. */
+
+type LostReplica = RebuildStatus["LostReplicas"][number];
+
+export const rebuildPath = "/skein/v1/rebuild";
+const primaryTimeoutMs = 300_000;
+
+export function readRebuildStatus(cluster: NodeApi): Promise<RebuildStatus> {
+  return cluster.get<RebuildStatus>(rebuildPath);
+}
+
+/** `successors` maps lost nodes to the nodes that replace them. Throws if data that should have a backup is missing. */
+export async function restoreData(
+  session: Session,
+  cluster: NodeApi,
+  successors: ReadonlyMap<string, string>,
+): Promise<void> {
+  const errors = await recoverReplicas(session, cluster, successors);
+  await abandonVolumes(session, cluster);
+  const { LostReplicas, PendingDumps } = await readRebuildStatus(cluster);
+  const failures = LostReplicas.map((replica) => {
+    const { Volumes, NodeID } = replica;
+    const cause = errors.get(getName(replica)) ?? "its data is not on any new node";
+    const fix = `; to start without its data, run "skein volume forget ${Volumes.join(" ")} --node ${NodeID}"`;
+    return `${getName(replica)}: ${cause}${Volumes.length > 0 ? fix : ""}`;
+  });
+  for (const dump of PendingDumps)
+    await loadDump(session, cluster, dump).catch((error) => failures.push(`${dump.Service}: ${getCliMessage(error)}`));
+  if (failures.length === 0) return;
+  const alternative = "After a real loss, `skein swarm resume` starts the services without waiting for this data.";
+  throw new CliError(
+    ["The data of these replicas is not restored:", ...failures.map(escapeLine), alternative].join("\n"),
+  );
+}
+
+function getName({ Service, Slot }: LostReplica): string {
+  return `${Service}.${Slot}`;
+}
+
+/** Returns the errors. A replica that shares a volume may have to wait for the replica that has its backup. */
+async function recoverReplicas(
+  session: Session,
+  cluster: NodeApi,
+  successors: ReadonlyMap<string, string>,
+): Promise<ReadonlyMap<string, string>> {
+  const [errors, recovered] = [new Map<string, string>(), new Set<string>()];
+  for (;;) {
+    const next = (await readRebuildStatus(cluster)).LostReplicas.find(
+      (replica) =>
+        (replica.Source === "backup" || replica.Source === "optional") &&
+        !errors.has(getName(replica)) &&
+        !recovered.has(getName(replica)),
+    );
+    if (next === undefined) return errors;
+    const { Service, Slot, NodeID } = next;
+    const start = (body: object) =>
+      cluster.post<RunResponse>(`/skein/v1/services/${Service}/recover`, { Slot, ...body });
+    try {
+      // If the node with the same hostname cannot receive the data, the leader chooses a node, or reports why none can.
+      await completeRun(session, cluster, next, () => start({ Node: successors.get(NodeID) }).catch(() => start({})));
+      recovered.add(getName(next));
+      errors.clear();
+    } catch (error) {
+      errors.set(getName(next), getCliMessage(error));
+    }
+  }
+}
+
+/** Abandons the volumes that no backup of files can fill. A shared volume stays while another replica may restore it. */
+async function abandonVolumes(session: Session, cluster: NodeApi): Promise<void> {
+  const { LostReplicas } = await readRebuildStatus(cluster);
+  const getPath = ({ NodeID }: LostReplica, volume: string): string =>
+    `/skein/v1/volumes/${encodeURIComponent(volume)}/forget?node=${NodeID}&accept=${everyLoss}`;
+  const skipped = new Set(
+    LostReplicas.filter(({ Source }) => Source === "backup").flatMap((each) =>
+      each.Volumes.map((name) => getPath(each, name)),
+    ),
+  );
+  for (const replica of LostReplicas)
+    for (const volume of replica.Volumes) {
+      const path = getPath(replica, volume);
+      if (skipped.has(path)) continue;
+      skipped.add(path);
+      await cluster.post(path);
+      if (replica.Source !== "primary")
+        session.log(escapeLine(`${getName(replica)}: volume ${volume} has no backups, and starts empty`));
+    }
+}
+
+/** Runs the database only for as long as the restore takes. */
+async function loadDump(
+  session: Session,
+  cluster: NodeApi,
+  { Service, StoppedServices }: RebuildStatus["PendingDumps"][number],
+): Promise<void> {
+  const act = (name: string, action: string, body?: object) =>
+    cluster.post<RunResponse>(`/skein/v1/services/${name}/${action}`, body);
+  session.log(`${Service}: starting the empty database, to load the dump into its primary`);
+  try {
+    for (const name of StoppedServices) await act(name, "start");
+    await waitUntil(session, `a primary of ${Service}`, primaryTimeoutMs, async () => {
+      const { PendingDumps } = await readRebuildStatus(cluster);
+      return PendingDumps.find((each) => each.Service === Service)?.Obstacle;
+    });
+    await completeRun(session, cluster, { Service, Slot: 1 }, () =>
+      act(Service, `restore?accept=${everyLoss}`, { SkipBackup: true }),
+    );
+  } finally {
+    for (const name of StoppedServices.toReversed()) await act(name, "stop");
+  }
+}
+
+/** Waits for the run of an interrupted command, or else starts a run and waits for it. */
+async function completeRun(
+  session: Session,
+  cluster: NodeApi,
+  { Service, Slot }: Pick<LostReplica, "Service" | "Slot">,
+  start: () => Promise<RunResponse>,
+): Promise<void> {
+  const running = (await cluster.get<readonly RunSummary[]>(`${runsPath}?service=${Service}`)).find(
+    (run) => (run.Kind === "recover" || run.Kind === "restore") && run.Slot === Slot && run.EndedAt === undefined,
+  );
+  const { Runs, Warnings } = running ? { Runs: [running.ID], Warnings: [] } : await start();
+  const readRun = () => cluster.get<RunSummary>(`${runsPath}/${Runs[0]}`);
+  await waitUntil(session, `the data of ${Service}.${Slot}`, Number.POSITIVE_INFINITY, async () => {
+    const { EndedAt, Message = "queued" } = await readRun();
+    return EndedAt === undefined ? Message : undefined;
+  });
+  const run = await readRun();
+  if (run.State === "failed") throw new CliError(run.Error ?? "the run failed");
+  session.log(escapeLine(formatResult(run)));
+  for (const warning of [...Warnings, ...(run.Warnings ?? [])])
+    session.log(escapeLine(`Warning: ${Service}.${Slot}: ${warning}`));
+}
