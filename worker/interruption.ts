@@ -47,20 +47,3 @@ const minResumedRunMs = 10_000;
 export function hasJustResumed(resumedAt: MonotonicTime | undefined, now: MonotonicTime): boolean {
   return resumedAt !== undefined && now < resumedAt + minResumedRunMs;
 }
-
-/** The worker's last run of a resumed container's health check. */
-export interface HealthProbe {
-  readonly at: MonotonicTime;
-  readonly hasPassed: boolean;
-}
-
-const probeDelayMs = { first: 250, max: 5_000 } as const;
-
-/**
- * The engine runs the first health check only after a full interval, which is 30 seconds by default. The worker runs
- * the same check earlier, and less often the longer the application takes to start.
- */
-export function getProbeTime(resumedAt: MonotonicTime, last: HealthProbe | undefined): MonotonicTime {
-  const at = last?.at ?? resumedAt;
-  return at + Math.min(probeDelayMs.first + Math.max(0, at - resumedAt) / 8, probeDelayMs.max);
-}

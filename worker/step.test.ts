@@ -166,7 +166,7 @@ describe("from assignment to running", () => {
     [
       "waits for the health check to pass",
       { state: "starting", container: sampleContainer({ health: "starting" }) },
-      "rest",
+      "wait 249",
     ],
     [
       "reports running once the container is healthy",

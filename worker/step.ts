@@ -16,7 +16,8 @@ import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import { awaitsFirstProbe, getCheckResults } from "./checks.ts";
 import type { ContainerStatus } from "./container.ts";
 import { getFullDiskDelay, withoutBlocker } from "./full-disk-restart.ts";
-import { decideResume, getProbeTime, type HealthProbe, hasJustResumed, interruptedError } from "./interruption.ts";
+import { getProbePorts, getProbeTime, type HealthProbe } from "./health-probe.ts";
+import { decideResume, hasJustResumed, interruptedError } from "./interruption.ts";
 import { decideRestart, type LocalReport, leaderlessGraceMs } from "./local-restart.ts";
 import { listKeptVolumes, listUntrackedData } from "./replica-data.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
@@ -115,8 +116,8 @@ export type Step =
   | { readonly do: "eraseSecrets" }
   /** Make the node report and keep the data with these names. */
   | { readonly do: "track"; readonly names: readonly string[] }
-  /** Run the container's health check once. */
-  | { readonly do: "probe" }
+  /** Run the container's health check once, unless the container does not listen on `ports` yet. */
+  | { readonly do: "probe"; readonly ports: AwaitedPorts | undefined }
   /** Wait until the container listens on these ports, up to a timeout. */
   | { readonly do: "listen"; readonly ports: AwaitedPorts }
   /** Check once whether these ports of HTTP routes accept connections. */
@@ -293,8 +294,10 @@ function stepStarting(context: TaskContext, item: TaskItem, now: MonotonicTime):
     if (hasUnreportedVolumes(context))
       return reportStatus(context, { ...starting, ...(context.report?.isStarted && { isStarted: true }) });
     if (awaitsNames(context, item)) return reportStatus(context, { ...starting, isStarted: true });
-    const until = context.report?.isInterrupted ? getProbeTime(context.reportedAt, context.healthProbe) : never;
-    return now < until ? { do: "wait", until } : { do: "probe" };
+    const until = getProbeTime(context.reportedAt, context.healthProbe);
+    if (now < until) return { do: "wait", until };
+    // A resumed container has already initialized its data.
+    return { do: "probe", ports: context.report?.isInterrupted ? undefined : getProbePorts(item, container) };
   }
   // A task receives traffic once it is reported as running. The port of a route is known to be required, so the task
   // waits for that port without a time limit, and even if its health check has passed.

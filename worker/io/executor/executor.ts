@@ -34,7 +34,7 @@ import { VolumeInUseError } from "../volumes/manager.ts";
 import { OtherWriterError } from "../volumes/writers.ts";
 import type { ContainerActions } from "./actions.ts";
 import { CheckRunner, type CheckRunnerOptions } from "./check-runner.ts";
-import { findClosedPorts, type OpenPortLister, waitUntilListening } from "./listening.ts";
+import { findClosedPorts, isContainerListening, type OpenPortLister, waitUntilListening } from "./listening.ts";
 import { type RuntimeMonitor, StartTimeoutError } from "./runtime-monitor.ts";
 import { Semaphore } from "./semaphore.ts";
 import { TaskRecord } from "./task-record.ts";
@@ -285,7 +285,7 @@ export class Executor {
     if (action.do === "listen") return await this.#waitForPorts(record, action.ports, signal);
     if (action.do === "check") return await this.#checkRoutePorts(record, action.ports);
     if (action.do === "track") return await this.#track(record, action.names);
-    if (action.do === "probe") return await this.#probeHealth(record, signal);
+    if (action.do === "probe") return await this.#probeHealth(record, action.ports, signal);
     if (action.do === "resume") await this.#options.beforeResume(record.item(), signal);
     // Wait outside the semaphore, so that other containers can stop in the meantime.
     if (action.do === "remove") await this.#options.beforeRemove(record);
@@ -333,10 +333,13 @@ export class Executor {
     record.update({ trackedData: [...(record.context.trackedData ?? []), ...names] });
   }
 
-  async #probeHealth(record: TaskRecord, signal: AbortSignal): Promise<void> {
-    const { engine, clock } = this.#options;
+  async #probeHealth(record: TaskRecord, ports: AwaitedPorts | undefined, signal: AbortSignal): Promise<void> {
+    const { engine, processes, openPorts, clock } = this.#options;
+    const directory = `${processes}/${record.context.container?.pid}`;
     // A check that cannot run has failed. Only the engine's own checks can make the container unhealthy.
-    const hasPassed = await engine.passesHealthCheck(record.requireContainer(), signal).catch(() => false);
+    const hasPassed =
+      (ports === undefined || isContainerListening(ports, { directory, openPorts })) &&
+      (await engine.passesHealthCheck(record.requireContainer(), signal).catch(() => false));
     record.update({ healthProbe: { at: clock.monotonic(), hasPassed } });
   }
 

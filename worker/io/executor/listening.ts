@@ -54,10 +54,14 @@ export async function waitUntilListening(options: ListeningOptions): Promise<voi
   const startedAt = clock.monotonic();
   while (isRunning()) {
     const elapsedMs = clock.monotonic() - startedAt;
-    if (elapsedMs >= listenTimeoutMs || isListening(ports, listSockets(options) ?? [])) return;
+    if (elapsedMs >= listenTimeoutMs || isContainerListening(ports, options)) return;
     // Poll less often as time passes. This saves CPU time when many containers are starting at once.
     await wait(Math.min(pollMs.first + elapsedMs / 4, pollMs.most), signal);
   }
+}
+
+export function isContainerListening(ports: AwaitedPorts, source: SocketSource): boolean {
+  return isListening(ports, listSockets(source) ?? []);
 }
 
 interface RoutePortOptions extends SocketSource {

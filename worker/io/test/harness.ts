@@ -8,6 +8,7 @@ import { realClock, realRandom } from "../../../base/io/real.ts";
 import type { DataPlane } from "../../data-plane.ts";
 import { toNodeDescription } from "../../engine/description.ts";
 import type { Engine } from "../../engine/engine.ts";
+import type { OpenPortLister } from "../executor/listening.ts";
 import type { Prober } from "../executor/probe.ts";
 import { createWorker, type Worker } from "../worker.ts";
 import { FakeLeader } from "./fake-leader.ts";
@@ -26,6 +27,7 @@ export class WorkerHarness {
   readonly warnings: string[] = [];
   /** A directory that replaces /proc, because the fake engine's containers have no real processes. */
   processes: string | undefined;
+  openPorts: OpenPortLister | undefined;
   probe: Prober = () => Promise.reject(new Error("the test has set no prober"));
   readonly #engine: Engine;
   readonly #dataplane: DataPlane;
@@ -89,6 +91,7 @@ export class WorkerHarness {
       socket: this.socket,
       directories: { secrets: this.secretsDir, configs: this.stateDir },
       ...(this.processes !== undefined && { processes: this.processes }),
+      ...(this.openPorts !== undefined && { openPorts: this.openPorts }),
       clock: this.clock,
       random,
       log: (level, text, details) => {

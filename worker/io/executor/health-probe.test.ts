@@ -1,0 +1,45 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { TaskItem } from "../../../model/task/assignment.ts";
+import { noopDataPlane } from "../../data-plane.ts";
+import { MemoryEngine } from "../../engine/test/memory.ts";
+import { taskWith } from "../../test/sample.ts";
+import { until, WorkerHarness } from "../test/harness.ts";
+
+const name = "web.1.t1";
+
+async function start(ports: TaskItem["ports"]) {
+  const engine = new MemoryEngine();
+  engine.images.add("busybox:latest");
+  const harness = await WorkerHarness.open(engine, noopDataPlane);
+  onTestFinished(() => harness.close());
+  const openPorts = vi.fn(() => [{ address: "127.0.0.1", port: 5432 }]);
+  harness.openPorts = openPorts;
+  harness.leader.assign({ ...taskWith("t1", { Healthcheck: { Test: ["CMD", "true"] } }), ports });
+  await harness.start();
+  return {
+    engine,
+    harness,
+    openPorts,
+    countChecks: () => engine.calls.filter((call) => call === `check ${name}`).length,
+  };
+}
+
+test("reports a new task as running once its check passes, before the engine's first check", async () => {
+  const { engine, harness, countChecks } = await start([]);
+  await until("two checks", () => countChecks() >= 2);
+  expect(harness.leader.lastOf("t1")?.state).not.toBe("running");
+  engine.isHealthCheckPassing = true;
+  await harness.untilState("t1", "running");
+  expect(engine.containers.get(name)?.health).toBe("starting");
+});
+
+test("does not run the check while only a temporary server listens on the loopback address", async () => {
+  const { engine, harness, openPorts, countChecks } = await start([
+    { Protocol: "tcp", TargetPort: 5432, PublishMode: "host" },
+  ]);
+  engine.isHealthCheckPassing = true;
+  await until("two probes", () => openPorts.mock.calls.length >= 2);
+  expect(countChecks()).toBe(0);
+  openPorts.mockReturnValue([{ address: "0.0.0.0", port: 5432 }]);
+  await harness.untilState("t1", "running");
+});
