@@ -111,7 +111,7 @@ export function decideStep(deploy: Deploy, input: DecisionInput): Decision {
   const { view } = input;
   const writtenNames = listWrittenNames(deploy);
   const written: Target[] = [];
-  let setback: Decision | undefined;
+  const setbacks = new Map<string, Decision>();
   for (const entry of plan.services) {
     const [service, isWritten] = [findStackService(view, stack, entry.name), writtenNames.has(entry.name)];
     // A removal takes precedence over a failure, because an automatic rollback would recreate a stack that is being removed.
@@ -124,8 +124,10 @@ export function decideStep(deploy: Deploy, input: DecisionInput): Decision {
     if (service === undefined) continue;
     if (isWritten) written.push({ entry, service });
     const failure = (isWritten ? checkWrittenService : checkPendingService)(view, entry, service);
-    if (failure !== undefined) setback ??= failAfterServiceRollback(deploy, service, failure, input.now);
+    if (failure !== undefined) setbacks.set(entry.name, failAfterServiceRollback(deploy, service, failure, input.now));
   }
+  // The service that was written first is the likely cause, because the later services may depend on it.
+  const [setback] = [...writtenNames, ...setbacks.keys()].flatMap((name) => setbacks.get(name) ?? []);
   if (setback !== undefined) return setback;
   const step = plan.steps[revision.step];
   if (step === undefined) return { kind: "end", state: "succeeded" };
@@ -243,7 +245,8 @@ function listDependencies(
 ): readonly CheckedTarget[] {
   const [running, released] = [new Set(step.running), new Set(step.released)];
   return written.filter(({ entry, service, health }) => {
-    if (health.kind === "running") return false;
+    // The last step monitors all services together, so that a chain of services costs one monitor period.
+    if (health.kind === "running" || (health.kind === "starting" && health.isRolledOut === true)) return false;
     // The bad version may be the reason why an unchanged dependency is down.
     if (running.has(entry.name)) return revision.kind !== "rollback" || entry.effect !== "keep";
     const hold = service.updateStatus?.hold;

@@ -40,6 +40,14 @@ describe("order", () => {
     expect([cluster.states, cluster.runningImages]).toEqual([["succeeded"], ["api:1", "web:1"]]);
   });
 
+  test("monitors an updated chain of services once", async () => {
+    const file = (tag: number) => ({ ...chain(tag), worker: `image=worker:${tag} after=web` });
+    await cluster.deploy(file(1));
+    await cluster.admin.deploy(file(2));
+    expect(await cluster.finish(), "less than two monitor periods").toBeLessThan(10);
+    expect(cluster.runningImages).toEqual(["api:2", "web:2", "worker:2"]);
+  });
+
   test("leaves the services with the same image unchanged when a release command fails", async () => {
     await cluster.deploy(migrating(1));
     await cluster.deploy(migrating("bad"));

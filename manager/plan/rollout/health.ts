@@ -39,6 +39,8 @@ interface Starting {
   /** When a rolling update last replaced a task. */
   readonly progressAt?: Instant;
   readonly crash?: Crash;
+  /** Every replica runs the new spec, and the update only awaits the end of its monitor period. */
+  readonly isRolledOut?: boolean;
 }
 
 export interface Crash {
@@ -72,7 +74,15 @@ export function evaluateHealth(view: View, service: ConfiguredService): Health {
     (task) => isUpdateStep(task) && task.restart === undefined,
   );
   const progressAt = getMaximum([0, ...replacements.map((task) => task.status.runningAt ?? 0)]);
-  return { kind: "starting", message: status.message, ...(health.kind === "starting" && health), progressAt };
+  if (health.kind === "starting") return { ...health, progressAt };
+  const isRolledOut = health.kind === "running" && health.isOnDownNode !== true && !hasOutdatedReplica(view, service);
+  return { kind: "starting", message: status.message, progressAt, ...(isRolledOut && { isRolledOut }) };
+}
+
+function hasOutdatedReplica(view: View, service: ConfiguredService): boolean {
+  return [...view.tasksOfService(service.id)].some(
+    (task) => isReplica(task) && isLive(task) && isOutdated(task, service, view),
+  );
 }
 
 /**
