@@ -111,7 +111,7 @@ test("reports a task as running only when it is healthy", async () => {
     task("sick", 2, { ...sleeper, Healthcheck: failingCheck }),
   ]);
   await harness.untilState("well", "running");
-  expect((await engine.inspect("web.1.well"))?.health).toBe("healthy");
+  expect(await engine.passesHealthCheck("web.1.well", new AbortController().signal)).toBe(true);
   await harness.untilState("sick", "failed");
   expect(leader.lastOf("sick")?.error).toBe("task: non-zero exit (143): dockerexec: unhealthy container");
 });
