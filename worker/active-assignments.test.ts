@@ -12,7 +12,8 @@ function buildReport(isReady: boolean, isPrimary: boolean, output = ""): LocalRe
 test.each([
   [true, true, { isPrimary: true }],
   [true, false, {}],
-  [false, true, { isUnready: true }],
+  [false, true, { isPrimary: true }],
+  [false, false, { isUnready: true }],
 ])("passes the check results to the data plane (ready: %s, primary: %s)", (isReady, isPrimary, flags) => {
   const assignments = new Map([["task/t", { kind: "task", desiredState: "running" } as AssignmentItem]]);
   const active = getActiveAssignments(assignments, [buildReport(isReady, isPrimary)]);

@@ -152,7 +152,7 @@ export interface TaskItem {
   readonly isDown?: true;
   /** Set only by the worker, for its data plane: the task fails its `ready` check. See `isDown`. */
   readonly isUnready?: true;
-  /** Set only by the worker, for its data plane: the task is ready, and passes its `primary` check. */
+  /** Set only by the worker, for its data plane: the task passes its `primary` check. */
   readonly isPrimary?: true;
 }
 

@@ -64,9 +64,7 @@ export function findPrimary(tasks: readonly Task[]): Task | undefined {
     .sort((left, right) => getPassingSince(left) - getPassingSince(right) || compareByAge(left, right));
   if (passing.some((task) => task.away === undefined && !isExcludedFromTraffic(task))) return passing.find(isBackend);
   const last = passing.sort((left, right) => (left.away ?? 0) - (right.away ?? 0)).at(-1);
-  return last !== undefined && !withholdsTraffic(last.status.checks) && listUnreplacedTasks(tasks).includes(last)
-    ? last
-    : undefined;
+  return last !== undefined && listUnreplacedTasks(tasks).includes(last) ? last : undefined;
 }
 
 /** Returns the tasks that have DNS records, but are not among the selected backends. */

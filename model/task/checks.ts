@@ -43,9 +43,12 @@ export function failsReadyCheck({ status }: Pick<Task, "status">): boolean {
   return status.checks?.ready?.isPassing === false;
 }
 
-/** Whether the `ready` check in a task's status or report takes the task out of load balancing. */
+/**
+ * Whether the `ready` check in a task's status or report takes the task out of load balancing. No other task can do the
+ * work of a primary, so cutting it off would turn a partial fault, such as a lack of connection slots, into an outage.
+ */
 export function withholdsTraffic(checks: CheckResults | undefined): boolean {
-  return checks?.ready?.isPassing === false && checks.ready.keepsTraffic !== true;
+  return checks?.ready?.isPassing === false && checks.ready.keepsTraffic !== true && checks.primary?.isPassing !== true;
 }
 
 /** Returns undefined unless the task fails its `ready` check. */

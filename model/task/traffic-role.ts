@@ -9,7 +9,7 @@ import { isDesiredAlive, type Task } from "./task.ts";
  * - `preview`: the task is ready, but is a canary that only the preview route uses.
  * - `unconfirmed`: the task was running when its node went down.
  * - `starting`: the container runs and has DNS records, but is not ready yet.
- * - `unready`: the task fails its `ready` check, and keeps only its DNS records.
+ * - `unready`: the task fails its `ready` check, is not a primary, and keeps only its DNS records.
  * - `draining`: the task must stop, and keeps only its open connections.
  */
 export type TrafficRole = "serving" | "preview" | "unconfirmed" | "starting" | "unready" | "draining" | "none";

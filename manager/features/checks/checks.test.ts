@@ -70,6 +70,12 @@ test("reports a missing primary and two primaries, but not a switchover", () => 
   expect(listProblems(5_000)).toEqual([expect.stringContaining("db has 2 primaries: slot 1 on m1 and slot 2 on w1")]);
 });
 
+test("keeps the traffic on a primary that fails its ready check, and warns", () => {
+  report({ ready: fail, primary: pass }, { ready: pass, primary: fail });
+  expect(selectBackends(getService(), [getTask(1), getTask(2)])).toEqual([getTask(1)]);
+  expect(listProblems(60_000)).toEqual([expect.stringContaining("warning: A task of db is not ready")]);
+});
+
 test("keeps the traffic on tasks whose new ready check has never passed, and warns", () => {
   const ready = { ...fail, keepsTraffic: true };
   report({ ready, primary: pass }, { ready, primary: fail });

@@ -23,7 +23,11 @@ export function checkMembers(state: State, changes: readonly AppliedChange[], re
 }
 
 function isReady(task: Task): boolean {
-  return isRunning(task) && isReplica(task) && task.away === undefined && !failsReadyCheck(task);
+  return isReachable(task) && !failsReadyCheck(task);
+}
+
+function isReachable(task: Task): boolean {
+  return isRunning(task) && isReplica(task) && task.away === undefined;
 }
 
 function checkStop(state: State, { id, spec }: ConfiguredService, task: Task, reached?: Set<string>): void {
@@ -48,11 +52,11 @@ function checkBackends(state: State, service: ConfiguredService, reached?: Set<s
   const [port] = buildIngressItems(state, service);
   if (port === undefined) return;
   const backends = port.backends.flatMap(({ taskId }) => state.task(taskId) ?? []);
-  const passing = state.tasksOfService(service.id).filter((task) => isReady(task) && passesPrimaryCheck(task));
+  const passing = state.tasksOfService(service.id).filter((task) => isReachable(task) && passesPrimaryCheck(task));
   assertInvariant(backends.length <= 1, `${service.spec.Name} has ${backends.length} backends`);
   assertInvariant(
-    backends.every((task) => passesPrimaryCheck(task) && !failsReadyCheck(task)),
-    `${service.spec.Name} sends traffic to a task that is not a ready primary`,
+    backends.every((task) => passesPrimaryCheck(task)),
+    `${service.spec.Name} sends traffic to a task that is not a primary`,
   );
   assertInvariant(
     passing.length === 0 || backends.some((task) => passing.includes(task)),
