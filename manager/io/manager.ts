@@ -434,10 +434,14 @@ export class Manager {
   async stop(): Promise<void> {
     this.#stopController.abort(new SkeinError("MANAGER_STARTING", {}));
     this.#stopLeading(undefined);
-    await this.raft.stop();
-    this.store.close();
-    this.#listener.close();
-    this.#forwarder.close();
+    try {
+      await this.raft.stop();
+    } finally {
+      // A manager whose disk has failed starts again on the same port.
+      this.store.close();
+      this.#listener.close();
+      this.#forwarder.close();
+    }
   }
 
   #begin(): void {

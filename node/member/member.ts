@@ -2,6 +2,7 @@ import { rm } from "node:fs/promises";
 import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
+import { wait } from "../../base/io/wait.ts";
 import type { CommitListener, ForwardedRequest, ForwardedResponse } from "../../manager/api/backend.ts";
 import type { Manager, ManagerOptions } from "../../manager/io/manager.ts";
 import { getManagerAddresses } from "../../manager/io/membership/addresses.ts";
@@ -33,6 +34,7 @@ import { moveWorkerDirectory, type WorkerStorage } from "../state/worker-directo
 import { toAddressFields } from "../swarm/start-member.ts";
 import { AddressMonitor } from "./address-monitor.ts";
 import { AttachmentClient } from "./attachment-client.ts";
+import { describeDiskFailure, diskRetryMs } from "./disk-failure.ts";
 import { findEviction } from "./eviction.ts";
 import { RoleReconciler } from "./role-reconciler.ts";
 import {
@@ -88,6 +90,8 @@ export class Member {
   #worker: WorkerHandle | undefined;
   #workerStorage: WorkerStorage | undefined;
   #rejoinMessage: string | undefined;
+  /** Set while the manager is stopped because of a disk error. The promise resolves when that state ends. */
+  #diskFailure: { readonly message: string; readonly ended: Promise<void> } | undefined;
   #formatWrite: Promise<void> = Promise.resolve();
 
   /** `leader` is the address of the last known leader, if any. */
@@ -117,9 +121,16 @@ export class Member {
     });
     this.#roles = new RoleReconciler(identity.role, {
       certificates: this.certificates,
-      currentRole: () => ({ role: this.identity.role, isManagerRunning: this.#manager !== undefined }),
+      // A manager that waits for its disk must not be promoted again, because a promotion deletes its log.
+      currentRole: () => ({
+        role: this.identity.role,
+        isManagerRunning: this.#manager !== undefined || this.#diskFailure !== undefined,
+      }),
       isWorkerRunning: () => this.#worker !== undefined,
-      joinRaft: (attempt) => this.joinManagers(attempt),
+      joinRaft: async (attempt) => {
+        await this.#diskFailure?.ended;
+        if (this.#manager !== undefined) await this.joinManagers(attempt);
+      },
       promote: (issued) => this.#promote(issued),
       demote: (issued) => this.#demote(issued),
       onFatal: (error) => this.#failUnlessStopped(error),
@@ -165,9 +176,9 @@ export class Member {
     return this.#manager;
   }
 
-  /** Explains why the manager is not running, while it waits to replace an outdated or corrupt Raft log. */
+  /** Explains why the manager is not running, while it waits for its disk, or to replace an unusable Raft log. */
   get rejoinMessage(): string | undefined {
-    return this.#rejoinMessage;
+    return this.#rejoinMessage ?? this.#diskFailure?.message;
   }
 
   /** Writes the identity to disk. */
@@ -181,7 +192,7 @@ export class Member {
       await this.#replaceRaftIdIfLogMissing();
       await keepStateOfPreviousVersion(this.#options.stateDir);
       await this.startManager({ bootstrap: false, waitsForAddress: true }).catch((error: unknown) => {
-        if (!this.#rejoinIfLogUnusable(error)) throw error;
+        if (!this.#rejoinIfLogUnusable(error) && !this.#restartIfDiskFailed(error)) throw error;
       });
     }
     // Check before the worker starts, so that a single server's tasks start on its new address.
@@ -207,6 +218,7 @@ export class Member {
     // Stop the worker before transferring leadership, so that the current leader and the next leader both treat this
     // node as restarting.
     await worker?.stop();
+    await this.#diskFailure?.ended;
     await this.#roles.idle();
     await this.#autolock.stop();
     if (this.#worker !== worker) await this.#worker?.stop(); // A concurrent autolock change may have restarted the worker. In that case, stop the new worker instance too.
@@ -258,7 +270,7 @@ export class Member {
       log: (level, message, fields) => log.write(level, message, fields),
       handle,
       onFatal: (error) => {
-        if (!this.#rejoinIfLogUnusable(error)) onFatal(error);
+        if (!this.#rejoinIfLogUnusable(error) && !this.#restartIfDiskFailed(error)) onFatal(error);
       },
       onRemoved: () => {
         this.#roles.record({ kind: "removedFromRaft" });
@@ -446,6 +458,44 @@ export class Member {
       this.#roles.reconcile();
     });
     return true;
+  }
+
+  /** Stops only the manager after a disk error, so that the worker keeps following the leader. */
+  #restartIfDiskFailed(error: unknown): boolean {
+    const message = describeDiskFailure(error);
+    if (message === undefined) return false;
+    if (this.#diskFailure === undefined) this.#options.log.error(message);
+    const ended =
+      this.#diskFailure?.ended ?? this.#restartManager().catch((failure: unknown) => this.#failUnlessStopped(failure));
+    this.#diskFailure = { message, ended };
+    return true;
+  }
+
+  /** Restarts the manager until a start meets no new disk error. Each start reads the log from the disk again. */
+  async #restartManager(): Promise<void> {
+    const { log } = this.#options;
+    const stop = (): Promise<void> =>
+      this.#stopManager().catch((error: unknown) =>
+        log.warn("failed to close the Raft log", { reason: getErrorMessage(error) }),
+      );
+    const start = async (): Promise<void> => {
+      await stop(); // The error may have occurred during a start that had not finished.
+      if (this.identity.role !== "manager") return;
+      await this.#replaceRaftIdIfLogMissing();
+      await this.startManager({ bootstrap: false, waitsForAddress: true });
+    };
+    for (;;) {
+      await this.certificates.runExclusive(stop);
+      await wait(diskRetryMs, this.#stopped.signal);
+      const handled = this.#diskFailure;
+      await this.certificates.runExclusive(start).catch((error: unknown) => {
+        if (!this.#rejoinIfLogUnusable(error) && !this.#restartIfDiskFailed(error)) throw error;
+      });
+      if (handled === this.#diskFailure) break;
+    }
+    this.#diskFailure = undefined;
+    log.info("the disk of the Raft log works again");
+    this.#roles.reconcile();
   }
 
   async #promote(issued: IssuedIdentity): Promise<void> {

@@ -8,6 +8,7 @@ import {
   ChangeInvalidError,
   ChangePendingError,
   DamagedError,
+  DiskError,
   DiskFullError,
   LogOutdatedError,
   NotLeaderError,
@@ -87,7 +88,7 @@ export class Driver implements RaftNode {
   readonly #hungDisk = new HungDiskDetector();
   #isStopped = false;
   #hasSkippedTerms = false;
-  /** Set after a fatal error that the process can survive by replacing this member. `stop` then closes the log. */
+  /** Set after a fatal error that the process can survive by replacing or restarting this member. `stop` then closes the log. */
   #mustCloseDisk = false;
   readonly #stopController = new AbortController();
   readonly stopping: AbortSignal = this.#stopController.signal;
@@ -511,7 +512,7 @@ export class Driver implements RaftNode {
       error: cause.message,
     });
     this.#halt(new OutcomeUnknownError(cause.message));
-    this.#mustCloseDisk = cause instanceof LogOutdatedError || cause instanceof DamagedError;
+    this.#mustCloseDisk = [LogOutdatedError, DamagedError, DiskError].some((kind) => cause instanceof kind);
     this.settings.onFatal(cause);
   }
 
