@@ -3,6 +3,7 @@ import { isPlain } from "./backend-rules.ts";
 import { bodyLimitSharedLine } from "./body-limit.ts";
 import { renderClientRules } from "./client-rules.ts";
 import { renderAuthFrontendLines, renderForwardAuthRules } from "./forward-auth.ts";
+import { type LeaseDurations, renderHealthBackends, renderHealthRules } from "./health.ts";
 import type { Backend, Layout } from "./layout.ts";
 import {
   maxRetries,
@@ -23,20 +24,13 @@ import {
   challengePattern,
   challengePrefix,
   dotSegmentPattern,
-  healthPath,
   pathReplacements,
 } from "./path-patterns.ts";
 import type { ProxyState } from "./proxy-state.ts";
 import { listRatePeriods, localPeer, renderPeerLines } from "./rate-limit.ts";
 import { rejectedUploadRules, renderRejectionRules } from "./rejected-upload.ts";
 import { renderDelayBackendLines, renderDelayFrontendLines } from "./repeat-delay.ts";
-import {
-  challengeResponders,
-  challengeScheme,
-  httpsRedirectBackend,
-  outOfServiceKey,
-  unreachableKey,
-} from "./route-map.ts";
+import { challengeResponders, challengeScheme, httpsRedirectBackend } from "./route-map.ts";
 import {
   getStaticOptions,
   maintenanceRule,
@@ -64,6 +58,7 @@ export interface ConfigOptions {
   readonly httpsPort: number;
   /** The number of threads. By default, HAProxy starts one per CPU. */
   readonly threads?: number;
+  readonly leaseDurations?: LeaseDurations;
 }
 
 export const routeMapFile = "routes.map";
@@ -211,6 +206,9 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
     ]),
     renderSection(`backend ${uploadTable.name}`, [uploadTable.line]),
     renderSection(`backend ${upgradeTable.name}`, [upgradeTable.line]),
+    ...Object.entries(renderHealthBackends(state, httpPort, options.leaseDurations)).map(([name, lines]) =>
+      renderSection(`backend ${name}`, lines),
+    ),
     // Every condition in a backend makes HAProxy load all later backends more slowly, so share rules where possible.
     renderSection("defaults routes", [...defaultLines, bodyLimitSharedLine, ...noResponseSharedRules]),
   ].join("");
@@ -247,16 +245,6 @@ function renderFastPathRules(mapFile: string): readonly string[] {
     "http-request set-var(txn.path) path,lower unless { path_reg '[%;#\\x5c]|/[/.]' }",
     `${renderRouteLookup("://,txn.host", mapFile)} if has_path`,
     `http-request allow if has_backend !has_invalid_host !upgrades_to_http2 !${renderHasOptionsCondition(mapFile)}`,
-  ];
-}
-
-function renderHealthRules(mapFile: string): readonly string[] {
-  const respond = (status: number, text: string): string =>
-    `http-request return status ${status} content-type text/plain string "${text}\\n" hdr Cache-Control no-store if { path ${healthPath} }`;
-  return [
-    `${respond(503, "out of service")} { str(${outOfServiceKey}),map_beg(${mapFile}) -m found }`,
-    `${respond(503, "out of service")} { query -m str strict } { str(${unreachableKey}),map_beg(${mapFile}) -m found }`,
-    respond(200, "ok"),
   ];
 }
 

@@ -15,6 +15,8 @@ export interface ProxyState {
    * then fails. Every node may be affected at once, and a load balancer would then stop the other routes too.
    */
   readonly isCutOff?: boolean;
+  /** The addresses of other ingress nodes. See `health.ts`. */
+  readonly witnesses?: readonly string[];
   /** The thumbprint of the cluster's ACME account key. With it, any node can respond to any HTTP-01 challenge. */
   readonly acmeThumbprint?: string;
 }

@@ -19,6 +19,7 @@ import {
   renderFrontend,
   routeMapFile,
 } from "../haproxy-config.ts";
+import { leaseRenewalCommands, listWitnessActivationCommands } from "../health.ts";
 import { createLayout, type Layout, updateLayout } from "../layout.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "../proxy-state.ts";
 import { createRouteMap, diffRouteMaps } from "../route-map.ts";
@@ -128,6 +129,11 @@ export class IngressProxy {
   async isHealthy(): Promise<boolean> {
     this.#passwordCheckers.probe();
     return this.#passwordCheckers.isHealthy() && (await this.#isWorkerCurrent());
+  }
+
+  /** Keeps the node in rotation. Call this every few seconds while the node's routing state is current. */
+  async renewLease(): Promise<void> {
+    await runCommands(this.#process.runtimeSocket, leaseRenewalCommands);
   }
 
   /** Returns the IDs of the routes whose users are still being loaded, so that their new passwords do not work yet. */
@@ -376,7 +382,9 @@ export class IngressProxy {
     await this.#files.write(snapshot, acceptedState.certificates);
     this.#files.removeUnused();
     if (previous !== undefined) await this.#accessLog.save(previous);
-    await this.#setApplied({ ...snapshot, workerPid: await this.#process.startOrReload() });
+    const workerPid = await this.#process.startOrReload();
+    await runCommands(this.#process.runtimeSocket, listWitnessActivationCommands(snapshot.frontend));
+    await this.#setApplied({ ...snapshot, workerPid });
   }
 
   /** Finds the routes and certificates that HAProxy rejects, by repeatedly splitting the list in half. */

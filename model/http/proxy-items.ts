@@ -56,6 +56,13 @@ interface ProxySettingsItem {
   readonly acmeThumbprint?: string;
   /** The nodes that are marked as down. Their containers may still be running. */
   readonly downNodes?: readonly DownNodeItem[];
+  /** Some of the ingress nodes. Absent if the cluster has only one. */
+  readonly witnesses?: readonly WitnessItem[];
+}
+
+export interface WitnessItem {
+  readonly nodeIndex: number;
+  readonly addresses: readonly string[];
 }
 
 export interface DownNodeItem {

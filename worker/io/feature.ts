@@ -139,6 +139,8 @@ export interface FeatureHost {
   keepRestorePoint(request: RestorePointRequest, signal: AbortSignal): Promise<void>;
   readonly readStandbyCopy: StandbyCopyReader;
   imageStore(): ImageStore | undefined;
+  /** Whether the node receives assignments from a leader, and its data plane keeps up with them. */
+  isRoutingCurrent(): boolean;
   /** Returns the connection of the current session, if there is a session. */
   leaderClient(): grpc.Client | undefined;
   /** Sends changed fields of the node description to the leader immediately. */

@@ -118,6 +118,8 @@ export interface WorkerOptions extends FeatureOptions {
  * also succeed if there is no leader.
  */
 const reportWaitMs = 3_000;
+/** A data plane that needs longer for a change counts as stale. */
+const maxDataPlaneLagMs = 2_000;
 
 export interface Worker {
   assignments(): Assignments;
@@ -268,7 +270,7 @@ class WorkerImpl implements Worker {
       pauseQueue: this.#pauseQueue,
       onReport: (report, previous) => this.#onReport(report, previous),
       engineRun: savedState.engineRun,
-      hasLeader: () => this.#assignedSession !== undefined && this.#assignedSession === this.#session.current?.signal,
+      hasLeader: () => this.#hasLeader(),
       getFullDisk: () => (this.#diskMonitor.isFull ? { isOnlyNode: !this.#hasPeers() } : undefined),
       beforeResume: async (task, until) => {
         await this.#awaitSecretsAndConfigs(task, until);
@@ -660,10 +662,20 @@ class WorkerImpl implements Worker {
         return assertPresent(read, "the reader of standby copies")(...request);
       },
       imageStore: () => this.#imageStore,
+      isRoutingCurrent: () => this.#isRoutingCurrent(),
       leaderClient: () => this.#session.client,
       updateDescription: (fields) => this.#session.updateDescription(fields),
       onFatal: (error) => this.#options.onFatal(error),
     };
+  }
+
+  #hasLeader(): boolean {
+    return this.#assignedSession !== undefined && this.#assignedSession === this.#session.current?.signal;
+  }
+
+  #isRoutingCurrent(): boolean {
+    const { ready, since } = this.#dataPlaneSync.getStatus(this.#version);
+    return this.#hasLeader() && (ready || this.#options.clock.monotonic() - since < maxDataPlaneLagMs);
   }
 
   #createWatcherCallbacks(): ConstructorParameters<typeof ContainerWatcher>[0]["target"] {

@@ -132,7 +132,7 @@ describe("health-driven DNS", () => {
     expect((await skeinTry("m2", "doctor")).stdout).toContain("warning: w1: single.corp.test resolves only to w1");
   });
 
-  test("writes nothing when skeind stops, the leader changes and quorum is lost", async () => {
+  test("writes nothing when skeind stops briefly, the leader changes and quorum is lost", async () => {
     const [before, first] = [readZone(), await leader()];
     await lab.killAgent(first);
     const observer = managerNames.find((node) => node !== first) ?? "";

@@ -32,6 +32,8 @@ function createController({ isRunning = false } = {}) {
   const fake = {
     isRunning,
     failure: "",
+    isRoutingCurrent: true,
+    renewals: 0,
     busy: new Set<string>(),
     loadingRoutes: [] as string[],
     onApply: (_isSuperseded?: () => boolean): void => undefined,
@@ -74,6 +76,9 @@ function createController({ isRunning = false } = {}) {
         method: "GET",
         url: "",
       })),
+    async renewLease() {
+      fake.renewals += 1;
+    },
     async remove() {
       fake.isRunning = false;
     },
@@ -83,6 +88,7 @@ function createController({ isRunning = false } = {}) {
     loader: { hasLeftovers: () => fake.isRunning, load },
     log: () => undefined,
     signal: new AbortController().signal,
+    isRoutingCurrent: () => fake.isRoutingCurrent,
     onHealth: (health) => fake.health.push(health),
   });
   const update = async (...items: readonly AssignmentItem[]): Promise<ProxyState | undefined> => {
@@ -92,6 +98,24 @@ function createController({ isRunning = false } = {}) {
   };
   return { controller, fake, load, update };
 }
+
+test("renews the proxy's lease only while the node follows a leader and the proxy is up to date", async () => {
+  const { controller, fake, update } = createController({ isRunning: true });
+  const countRenewals = async (): Promise<number> => {
+    fake.renewals = 0;
+    await vi.advanceTimersByTimeAsync(6_000);
+    return fake.renewals;
+  };
+  controller.restore(assign(createRoutes(["10.0.1.2"])));
+  expect(await countRenewals()).toBe(0);
+  await update(createRoutes(["10.0.1.2"]));
+  expect(await countRenewals()).toBe(3);
+  fake.isRoutingCurrent = false;
+  expect(await countRenewals()).toBe(0);
+  Object.assign(fake, { isRoutingCurrent: true, failure: "no space left on device" });
+  await update(createRoutes(["10.0.1.3"]));
+  expect(await countRenewals()).toBe(0);
+});
 
 test("does not load a proxy or set a timer when there are no routes", async () => {
   const { update, load } = createController();

@@ -30,6 +30,7 @@ import type { Assignments } from "../../../model/task/assignment.ts";
 import { drainTimeoutMs, type ProxyDrainRequest } from "../../../model/task/drain.ts";
 import type { Log } from "../../io/log.ts";
 import { listDownNodes } from "./down-nodes.ts";
+import { listWitnessAddresses } from "./witnesses.ts";
 
 export type ProxyDriver = Pick<
   IngressProxy,
@@ -44,6 +45,7 @@ export type ProxyDriver = Pick<
   | "getStatistics"
   | "getAccessLog"
   | "remove"
+  | "renewLease"
 >;
 
 /** Loads the node's ingress proxy on demand. A node without routes never loads it. */
@@ -57,6 +59,7 @@ export interface ProxyControllerOptions {
   readonly loader: ProxyLoader;
   readonly log: Log;
   readonly signal: AbortSignal;
+  readonly isRoutingCurrent: () => boolean;
   readonly onHealth: (health: ProxyHealth) => void;
 }
 
@@ -180,8 +183,10 @@ export class ProxyController {
     const mustApply = this.#isOutdated || this.#health.error !== undefined;
     this.#isOutdated = false;
     try {
-      if (this.#hasRoutes) await this.#serve(assignments, mustApply);
-      else {
+      if (this.#hasRoutes) {
+        await this.#serve(assignments, mustApply);
+        if (this.#hasLeaderAssignments && this.#options.isRoutingCurrent()) await this.#driver?.renewLease();
+      } else {
         this.#acmeThumbprint = undefined;
         await this.remove();
         this.#setHealth({});
@@ -204,7 +209,8 @@ export class ProxyController {
     if (!mustApply && this.#lastAttemptedAssignments !== undefined)
       this.#options.log("warn", "HAProxy has exited or was updated; restarting it");
     const { state, rejections } = buildProxyState(assignments, this.#unresponsiveAddresses, this.#isInMinority);
-    const all = [...rejections, ...(await driver.apply(state, () => this.#isOutdated))];
+    const witnesses = listWitnessAddresses(assignments);
+    const all = [...rejections, ...(await driver.apply({ ...state, witnesses }, () => this.#isOutdated))];
     this.#acmeThumbprint = state.acmeThumbprint;
     this.#reportRoutes(driver, all.slice(0, maxRejections).map(truncateReason));
   }

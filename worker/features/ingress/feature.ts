@@ -14,6 +14,7 @@ export function createIngressFeature(host: FeatureHost, { proxy: loader }: Ingre
     loader,
     log,
     signal,
+    isRoutingCurrent: () => host.isRoutingCurrent(),
     onHealth: (proxy) => host.updateDescription({ proxy }),
   });
   dataplane.onUnresponsiveBackends?.((addresses, isInMinority) => controller.setUnresponsive(addresses, isInMinority));

@@ -14,6 +14,7 @@ export const noopProxy: ProxyLoader = {
     getTaskTraffic: async () => [],
     listFrozenAddresses: async () => new Set(),
     abortRequests: async () => undefined,
+    renewLease: async () => undefined,
     remove: async () => undefined,
   }),
 };

@@ -86,6 +86,16 @@ test("lists a down node in the proxy settings until it returns", () => {
   expect(listDownNodes()).toBeUndefined();
 });
 
+test("lists up to five ingress nodes as witnesses, whether or not they are down", () => {
+  const getWitnesses = () => listItems("proxySettings")[0]?.witnesses;
+  scenario.runAll(`create web ${route("a.test")}`, "label w2 skein.public-address=203.0.113.7", "kill w2");
+  expect(getWitnesses()?.map(({ addresses }) => addresses.includes("203.0.113.7"))).toEqual([false, false, true]);
+  scenario.run("nodes w3 w4 w5 w6");
+  expect(getWitnesses()).toHaveLength(5);
+  scenario.run("label w1 skein.ingress=true");
+  expect(getWitnesses()).toBeUndefined();
+});
+
 test("keeps a route's only backend while its node is down", () => {
   scenario.runAll(`create web ${route("a.test")} constraint=node.hostname==w2`, "work", "kill w2");
   expect(listBackendPorts()).toEqual([3000]);

@@ -6,7 +6,7 @@ import {
   type InheritedAccess,
   listSourceStacks,
 } from "../../../../model/http/inherited-access.ts";
-import type { DownNodeItem } from "../../../../model/http/proxy-items.ts";
+import type { DownNodeItem, WitnessItem } from "../../../../model/http/proxy-items.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { awaitsEncryption } from "../../../../model/network/encryption.ts";
 import type { Node } from "../../../../model/node/node.ts";
@@ -18,6 +18,7 @@ import { referenceKey } from "../../../store/index.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import { findReferencedSecretOrConfig, getRoutes } from "../../../store/routes.ts";
 import { buildRouteItems } from "./route-items.ts";
+import { getWitnessFingerprint, listWitnesses } from "./witnesses.ts";
 
 /**
  * The assignments that all ingress nodes share: the HTTP routes, the files that those routes use, and the ingress
@@ -32,6 +33,8 @@ export class ProxyPart implements ProxyAssignments {
   readonly #fileUseCounts = new Map<string, number>();
   readonly #downNodes = new Map<NodeId, DownNodeItem>();
   #access: InheritedAccess;
+  /** Undefined if the list has to be computed again. */
+  #witnesses: readonly WitnessItem[] | undefined;
 
   constructor(view: IndexedView, guard: FaultGuard) {
     this.#guard = guard;
@@ -58,10 +61,12 @@ export class ProxyPart implements ProxyAssignments {
     const stacksWithNewAccess = new Set<string>();
     for (const change of changes) {
       if (change.table === "task") continue; // `changedServices` covers changes of the backends.
+      if (change.table === "cluster") this.#witnesses = undefined; // A node serves only once it encrypts.
       this.#guard.make(change.row ?? change.before ?? change, () => {
         if (change.table === "node") {
           this.#setNode(asId(change.id), change.row);
           if (isIngressCandidate(change.row) !== isIngressCandidate(change.before)) hasNewSelection = true;
+          if (getWitnessFingerprint(change.row) !== getWitnessFingerprint(change.before)) this.#witnesses = undefined;
         } else if (change.table === "service") {
           if (getRoutes(change.row).length + getRoutes(change.before).length > 0) serviceIds.add(asId(change.id));
           for (const { spec } of listAccessChanges(change.before, change.row))
@@ -102,12 +107,14 @@ export class ProxyPart implements ProxyAssignments {
     }
     const { settings, acmeAccount } = view.ingress() ?? {};
     const downNodes = [...this.#downNodes.values()].sort((left, right) => left.nodeIndex - right.nodeIndex);
+    this.#witnesses ??= listWitnesses(view, this.#guard);
     this.#part.put({
       kind: "proxySettings",
       trustedProxies: settings?.trustedProxies ?? [],
       ...(settings?.proxyProtocol === "on" && { expectsProxyProtocol: true }),
       ...(acmeAccount !== undefined && { acmeThumbprint: acmeAccount.thumbprint }),
       ...(downNodes.length > 0 && { downNodes }),
+      ...(this.#witnesses.length > 1 && { witnesses: this.#witnesses }),
     });
   }
 
