@@ -133,6 +133,8 @@ export interface FeatureHost {
   prepareContainer(task: TaskItem, signal: AbortSignal): Promise<ContainerPlan>;
   /** Removes the files that `prepareContainer` has written. */
   removeTaskFiles(task: TaskId): Promise<void>;
+  /** Removes the networks and files that no task needs, without waiting for the next periodic check. */
+  cleanUp(): Promise<void>;
   /** Returns whether the installer or a feature is replacing the volume's data. */
   isRestoringVolume(volume: string): boolean;
   seedVolume(request: SeedRequest, signal: AbortSignal): Promise<void>;

@@ -650,6 +650,7 @@ class WorkerImpl implements Worker {
       pullImage: (task, signal) => this.#actions.preload(task, signal),
       prepareContainer: (task, signal) => this.#actions.preparePlan(task, signal),
       removeTaskFiles: (task) => this.#actions.taskFiles.remove(task),
+      cleanUp: () => this.#cleanUp(),
       isRestoringVolume: (volume) => this.#isRestoringVolume(volume),
       seedVolume: async (request, signal) => {
         for (const feature of this.#features) await feature.seedVolume?.(request, signal);
