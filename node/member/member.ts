@@ -488,10 +488,15 @@ export class Member {
       await this.certificates.runExclusive(stop);
       await wait(diskRetryMs, this.#stopped.signal);
       const handled = this.#diskFailure;
-      await this.certificates.runExclusive(start).catch((error: unknown) => {
-        if (!this.#rejoinIfLogUnusable(error) && !this.#restartIfDiskFailed(error)) throw error;
-      });
-      if (handled === this.#diskFailure) break;
+      // A failing disk causes many kinds of errors, and none of them may end the worker.
+      const needsRetry = await this.certificates.runExclusive(start).then(
+        () => handled !== this.#diskFailure,
+        (error: unknown) => {
+          log.debug("failed to restart the manager", { reason: getErrorMessage(error) });
+          return !this.#rejoinIfLogUnusable(error);
+        },
+      );
+      if (!needsRetry) break;
     }
     this.#diskFailure = undefined;
     log.info("the disk of the Raft log works again");
