@@ -29,9 +29,15 @@ export function observe(draft: Draft, observation: Observation, context: Context
   if (node === undefined) return; // Ignore reports from a removed node. Its tasks are already orphaned.
   if (observation.kind === "nodeStatus") observeStatus(draft, node, observation, context.now);
   else if (observation.kind === "logDisk") observeLogDisk(draft, node, observation.fullDirectory);
+  else if (observation.kind === "clockSkew") observeClock(draft, node, observation, context.now);
   else if (observation.kind === "logStall")
     draft.put("node", { ...node, isLogStalled: observation.isStalled, isRaftBlocked: observation.isBlocked });
   else for (const report of observation.reports) observeReport(draft, node.id, report, context.now);
+}
+
+function observeClock(draft: Draft, node: Node, { skew }: Observation & { kind: "clockSkew" }, now: Instant): void {
+  const { clockSkew: before, ...rest } = node;
+  draft.put("node", skew === undefined ? rest : { ...rest, clockSkew: { ...skew, since: before?.since ?? now } });
 }
 
 function observeLogDisk(draft: Draft, node: Node, fullLogDirectory: string | undefined): void {

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../base/id.ts";
+import type { ClockSkew } from "../node/clock-skew.ts";
 import type { NodeDescription, NodeStatus } from "../node/node.ts";
 import type { TaskReport } from "../task/assignment.ts";
 
@@ -14,6 +15,8 @@ export type Observation =
    */
   | { readonly kind: "logDisk"; readonly nodeId: NodeId; readonly fullDirectory: string | undefined }
   | { readonly kind: "logStall"; readonly nodeId: NodeId; readonly isStalled: boolean; readonly isBlocked: boolean }
+  /** Without `skew`, the clock is right again. */
+  | { readonly kind: "clockSkew"; readonly nodeId: NodeId; readonly skew?: Omit<ClockSkew, "since"> }
   | {
       /**
        * `ready`: the node opened a session. `disconnected`: the node opened a session, but is a manager that is waiting

@@ -4,6 +4,7 @@ import type { Labels, Meta } from "../cluster/meta.ts";
 import type { ProxyHealth } from "../http/node-status.ts";
 import type { NodeEncryption } from "../network/encryption.ts";
 import type { GenericResource } from "../service/spec.ts";
+import type { ClockSkew } from "./clock-skew.ts";
 
 export type Role = "worker" | "manager";
 export type Availability = "active" | "pause" | "drain";
@@ -31,6 +32,8 @@ export interface Node {
   readonly isLogStalled?: boolean;
   /** Whether the log has stalled because the leader cannot reach this manager. */
   readonly isRaftBlocked?: boolean;
+  /** Set while the node's clock is wrong. The leader maintains this field. */
+  readonly clockSkew?: ClockSkew;
   /** The planner derives this field from the reports of all nodes. Read it with `getConditions`. */
   readonly conditions?: readonly NodeCondition[];
   /** The last few times at which the node was marked down while it was active, oldest first. */

@@ -1,8 +1,6 @@
-import type { Instant } from "../../base/clock.ts";
 import { realClock } from "../../base/io/real.ts";
 import { describeClockSkew } from "../../manager/io/certificates/clock-skew.ts";
-import { JoinConnection } from "../../manager/io/certificates/join-connection.ts";
-import { authority } from "../../proto/rpc.ts";
+import { fetchManagerTime } from "../../manager/io/certificates/manager-time.ts";
 
 const requestTimeoutMs = 5_000;
 
@@ -15,17 +13,9 @@ const maxQueriedManagers = 5;
  * clock. The result is therefore untrusted and must be used only in messages.
  */
 export async function detectClockSkew(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
-  const responses = addresses.slice(0, maxQueriedManagers).map((address) => fetchTime(address, signal));
+  const responses = addresses
+    .slice(0, maxQueriedManagers)
+    .map((address) => fetchManagerTime(address, { signal, timeoutMs: requestTimeoutMs }));
   const time = await Promise.any(responses).catch(() => signal.throwIfAborted()); // No manager responded.
   return describeClockSkew(time ?? undefined, realClock.now());
-}
-
-async function fetchTime(address: string, signal: AbortSignal): Promise<Instant | undefined> {
-  const connection = await JoinConnection.open(address, { signal, timeoutMs: requestTimeoutMs });
-  try {
-    await connection.call(authority.getRoot, {}, { signal, timeoutMs: requestTimeoutMs });
-    return connection.peerTime;
-  } finally {
-    connection.close();
-  }
 }

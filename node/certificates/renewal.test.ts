@@ -107,6 +107,14 @@ test("retries a failed renewal and reports the cause", async () => {
   expect(requests).toHaveLength(4);
 });
 
+test("postpones a scheduled renewal by a day when a jump of the clock makes it due", async () => {
+  vi.setSystemTime(Date.now() + 70 * 24 * hourMs);
+  await vi.advanceTimersByTimeAsync(23 * hourMs);
+  expect(requests).toEqual([]);
+  await vi.advanceTimersByTimeAsync(hourMs + 10_000);
+  expect(requests).not.toEqual([]);
+});
+
 test.each([730, -730])("renews the certificate at once when the clock jumps by %i days", async (days) => {
   await vi.advanceTimersByTimeAsync(60_000);
   vi.setSystemTime(Date.now() + days * 24 * hourMs);

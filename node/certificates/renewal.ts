@@ -32,6 +32,11 @@ const minRenewalIntervalMs = 1_000;
  */
 const maxRetryWithoutCertificateMs = 60_000;
 const newCertificateMaxAgeMs = 60_000;
+/**
+ * How long a jump of the clock postpones a scheduled renewal. If the clock is wrong and this node is the leader, the other
+ * nodes would reject the new certificate.
+ */
+const jumpDelayMs = 24 * hourMs;
 
 /**
  * Renews this node's certificate in three cases: the renewal is due, a manager rejects the certificate, or the root CA
@@ -49,6 +54,8 @@ export class RenewalScheduler {
    */
   #desiredRoots: { readonly roots: string; readonly at: number } | undefined;
   #lastError: string | undefined;
+  /** The time of the last jump, on the monotonic clock. */
+  #jumpedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: RenewalOptions) {
     this.#options = options;
@@ -82,6 +89,7 @@ export class RenewalScheduler {
     const { identity, clock, random, log, renew, signal } = this.#options;
     watchClockJumps(clock, signal, () => {
       this.#renewedAt = Number.NEGATIVE_INFINITY; // A certificate from before the jump may be rejected, however new it is.
+      this.#jumpedAt = clock.monotonic();
       this.#wakeUp.abort();
     });
     for (let fraction = random.fraction(), failures = 0; ; ) {
@@ -123,7 +131,12 @@ export class RenewalScheduler {
   #dueInMs(certificate: string, fraction: number): number {
     const { clock, identity } = this.#options;
     if (this.#isRejected || !this.#isCurrent(certificate)) return 0;
-    const scheduledRenewalInMs = getRenewalTime(getValidity(certificate), fraction) - clock.now();
+    const validity = getValidity(certificate);
+    const postponedMs = Math.min(
+      this.#jumpedAt + jumpDelayMs - clock.monotonic(),
+      validity.notAfter - clock.now() - jumpDelayMs,
+    );
+    const scheduledRenewalInMs = Math.max(getRenewalTime(validity, fraction) - clock.now(), postponedMs);
     const hasDesiredRoots = this.#desiredRoots === undefined || this.#desiredRoots.roots === identity().root;
     return hasDesiredRoots
       ? scheduledRenewalInMs

@@ -12,6 +12,7 @@ import { getMode, type Service } from "../../../model/service/service.ts";
 import type { Notice } from "../../features/feature.ts";
 import { features } from "../../features/registry.ts";
 import { findCertificateProblems } from "./certificate-problem.ts";
+import { findClockProblems } from "./clock-problem.ts";
 import { findHoldProblems } from "./hold-problem.ts";
 import { findJobProblems } from "./job-problem.ts";
 import {
@@ -51,7 +52,7 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
     ...nodes.flatMap((node) =>
       staleNodes.has(node)
         ? findPreviousEntryProblems(node, nodes)
-        : [...findConditionProblems(node), ...checkNode(node)],
+        : [...findConditionProblems(node), ...findClockProblems(node), ...checkNode(node)],
     ),
     ...findQuorumProblems(nodes, now),
     ...checkVersions(nodes),

@@ -61,6 +61,7 @@ import { createPathSearchController } from "../volumes/path-search.ts";
 import { createReleasedVolumeController } from "../volumes/released-volumes.ts";
 import { createVolumeReportController } from "../volumes/volume-collector.ts";
 import { AsyncQueue } from "./async-queue.ts";
+import { ClockMonitor } from "./clock-monitor.ts";
 import { LeaderLoop, type LoopOptions } from "./loop.ts";
 import { NoOpUpdateTracker } from "./repeated-updates.ts";
 
@@ -114,6 +115,7 @@ export class Leader implements ManagerBackend {
   readonly #repeatedUpdates = new NoOpUpdateTracker();
   readonly #unknownMembers = new UnknownMembers();
   readonly #diskGuard: FullDiskGuard;
+  readonly #clocks: ClockMonitor;
   readonly #stalledLogs = new StalledLogDetector();
   readonly #stopListening: () => void;
   #controllers: ControllerRuntime | undefined;
@@ -137,12 +139,20 @@ export class Leader implements ManagerBackend {
       load: createLoadMeter(),
       onExpired: (node) => this.sessions.expire(node),
       onClockSetBack: () => options.onClockSetBack?.(),
+      confirmClock: () => this.#clocks.confirmOwnClock(),
       onCaughtUp: () => {
         this.#scheduleReconcile();
         this.#startServing();
       },
     });
     this.loop = loop;
+    this.#clocks = new ClockMonitor({
+      ...options,
+      signal: this.#shutdown.signal,
+      view: () => store.state,
+      queryClientOf: (node) => this.queryClientOf(node),
+      observe: (observation) => loop.observe(observation),
+    });
     this.#diskGuard = new FullDiskGuard(
       () => raft.status(),
       () => store.state,
@@ -203,6 +213,7 @@ export class Leader implements ManagerBackend {
     watchClockJumps(this.#options.clock, this.#shutdown.signal, () => {
       this.loop.wake();
       this.#controllers?.wakeAll();
+      if (this.#isServing) this.#clocks.check({ hasJumped: true });
     });
     const timer = setInterval(() => this.checkManagers(), reconcileIntervalMs);
     this.#shutdown.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
@@ -211,6 +222,7 @@ export class Leader implements ManagerBackend {
   /** Checks the Raft members for full disks, and reconciles the Raft membership with the stored nodes. */
   checkManagers(): void {
     this.#diskGuard.check();
+    if (this.#isServing) this.#clocks.check();
     this.#scheduleReconcile();
   }
 

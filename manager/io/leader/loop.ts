@@ -50,6 +50,8 @@ export interface LoopOptions {
   readonly onCaughtUp?: () => void;
   /** Called when the stored times have moved back with the clock. The times in memory are then outdated. */
   readonly onClockSetBack?: () => void;
+  /** Called before the loop follows a jump of the clock. It may stop the loop. */
+  readonly confirmClock?: () => Promise<void>;
 }
 
 interface QueuedInput {
@@ -121,7 +123,8 @@ export class LeaderLoop {
       const now = this.#time.now();
       const [clockChange] = this.#time.changes;
       if (clockChange !== undefined) {
-        await this.#commitClockChange(clockChange);
+        if (this.#options.confirmClock !== undefined) await this.#options.confirmClock();
+        if (!this.#shutdown.signal.aborted) await this.#commitClockChange(clockChange);
         continue;
       }
       this.#expireNodes();

@@ -86,10 +86,7 @@ export class TestCluster {
 
   #skippedMs = 0;
   #skippedWallMs = 0;
-  readonly #clock: Clock = {
-    now: () => realClock.now() + this.#skippedWallMs,
-    monotonic: () => realClock.monotonic() + this.#skippedMs,
-  };
+  readonly #clockOffsets = new Map<string, number>();
 
   readonly #customize: Customize;
   readonly #options: ClusterOptions;
@@ -138,7 +135,10 @@ export class TestCluster {
       stateDir,
       engineSocket,
       log,
-      clock: this.#clock,
+      clock: {
+        now: () => realClock.now() + this.#skippedWallMs + (this.#clockOffsets.get(name) ?? 0),
+        monotonic: () => realClock.monotonic() + this.#skippedMs,
+      } satisfies Clock,
       random: realRandom,
       onFatal,
       describe: async () => this.#customize(name, await describeNode(engine)),
@@ -199,6 +199,11 @@ export class TestCluster {
   /** Like `skipTime`, for a period that the managers measure with the times in their rows. */
   skipWallTime(ms: number): void {
     this.#skippedWallMs += ms;
+  }
+
+  /** Makes the clock of one node wrong. TLS still uses the host's clock. */
+  setClockOffset(name: string, ms: number): void {
+    this.#clockOffsets.set(name, ms);
   }
 
   /** Adds a marker line to the cluster's log. */

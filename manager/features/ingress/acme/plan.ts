@@ -9,7 +9,10 @@ import { Budget, getIssuanceKind, historyMs } from "./budget.ts";
 import { type Diagnosis, diagnoseSettings } from "./diagnosis.ts";
 import { getRenewalTime } from "./renewal.ts";
 import type { OwnedCertificate } from "./required.ts";
-import { type CertificateState, getDirectory, hourMs, isFromFuture, isValidating } from "./state.ts";
+import { type CertificateState, dayMs, getDirectory, hourMs, isFromFuture, isValidating } from "./state.ts";
+
+/** How long before its expiry an internal certificate is renewed. Its start may have been moved back. */
+const internalRenewalMs = 30 * dayMs;
 
 export interface PlanInput {
   readonly now: number;
@@ -108,7 +111,7 @@ class Planner {
 
   #planInternalCertificate({ id, host, issuer, issued }: CertificateState): void {
     const { now } = this.#input;
-    if (issued === undefined || issued.notBefore > now || this.#isDue(getRenewalTime(issued, undefined, now)))
+    if (issued === undefined || issued.notBefore > now || this.#isDue(issued.notAfter - internalRenewalMs))
       this.#internalCertificates.push({ id, host, issuer });
   }
 

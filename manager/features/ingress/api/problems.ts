@@ -128,7 +128,9 @@ function describeCertificateProblem(
  */
 function getExpiryWarningMs(source: CertificateState["source"], { notBefore, notAfter }: Validity): number {
   const lifetimeMs = notAfter - notBefore;
-  return source === "secret" ? Math.min(customCertificateWarningMs, lifetimeMs / 3) : lifetimeMs / 6;
+  if (source === "secret") return Math.min(customCertificateWarningMs, lifetimeMs / 3);
+  // After a jump of the clock, an internal certificate also covers the skipped time.
+  return Math.min(lifetimeMs, source === "internal" ? 90 * 24 * 3_600_000 : lifetimeMs) / 6;
 }
 
 function describeService({ id, spec: { Name: name } }: Service): Pick<Problem, "about" | "command"> {

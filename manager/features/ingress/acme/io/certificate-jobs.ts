@@ -1,4 +1,5 @@
 import { assertPresent } from "../../../../../base/assert.ts";
+import { getConfirmedTime } from "../../../../../model/cluster/clock-jump.ts";
 import type { Ingress } from "../../../../../model/http/ingress.ts";
 import type { RequiredCertificate } from "../../../../../model/http/required-certificates.ts";
 import { Issuer } from "../../../../ca/io/certificate.ts";
@@ -94,9 +95,15 @@ export class CertificateJobs {
     ingress: Ingress | undefined,
   ): readonly CertificateState[] {
     if (required.length === 0) return [];
-    const { clock, random } = this.#port;
+    const { clock, random, view } = this.#port;
     const issuer = new Issuer(assertPresent(ingress?.internalCa, "the internal CA"));
-    return required.map((row) => ({ ...row, issued: issueInternal(issuer, row.host, clock.now(), random) }));
+    const now = clock.now();
+    // Cover the time before a forward jump. After a backward jump, last at least as long as the previous certificate.
+    const timeBeforeJumps = getConfirmedTime(view().cluster(), now);
+    return required.map((row) => {
+      const otherTimes = [timeBeforeJumps, view().certificate(row.id)?.issued?.notAfter ?? now];
+      return { ...row, issued: issueInternal(issuer, row.host, now, random, otherTimes) };
+    });
   }
 
   #createJob(work: AcmeWork, ingress: Ingress): Job {

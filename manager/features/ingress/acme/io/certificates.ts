@@ -23,10 +23,23 @@ export function createInternalCa(now: number, random: Random): Root {
   return createRoot(now, random, `Skein Ingress CA ${Buffer.from(random.bytes(4)).toString("hex")}`);
 }
 
-export function issueInternal(issuer: Issuer, host: string, now: number, random: Random): IssuedCertificate {
+/**
+ * `otherTimes` are times that could be the real time if the leader's clock is wrong. The certificate is also valid at
+ * those times.
+ */
+export function issueInternal(
+  issuer: Issuer,
+  host: string,
+  now: number,
+  random: Random,
+  otherTimes: readonly number[] = [],
+): IssuedCertificate {
   const key = generateKey();
   // Backdate the certificate, so that clients whose clock is behind accept it.
-  const validity = { notBefore: now - hourMs, notAfter: now + internalCertificateLifetimeMs };
+  const validity = {
+    notBefore: Math.min(now, ...otherTimes) - hourMs,
+    notAfter: Math.max(now + internalCertificateLifetimeMs, ...otherTimes),
+  };
   const subject = { names: [host], addresses: [], publicKey: getPublicKey(key), validity };
   const chain = issuer.signServer(subject, random, "Skein Ingress");
   return { chain, key, ...getValidity(chain) };
