@@ -17,21 +17,27 @@ const createStandby = (name: string) => ({
 const first = { ID: "n1", Hostname: "m1", Address: "192.0.2.11:2377", IsHostUp: false, HasLeader: false };
 
 /** Returns the outcome and the paths of the write requests. Each prompt receives the next reply. */
-async function run(command: string, replies: string[], probe: object) {
+async function run(command: string, replies: string[], probe: object, isReserved = (): boolean => false) {
   const stub = await startStub();
   onTestFinished(() => stub.stop());
+  let isBlocked = false;
   const responses: Record<string, Json> = {
     "/managers": { IsLeader: false, HasLeader: false, Others: [], Originals: [], ...probe },
-    "/standbys": [createStandby("db"), createStandby("queue")],
+    get "/standbys"() {
+      return [createStandby("db"), { ...createStandby("queue"), ...(isBlocked && { Obstacle: "it is reserved" }) }];
+    },
+    get "/volumes"() {
+      return isBlocked ? [{ Name: "queue", Hostname: "m2", Reserved: true, Availability: "available" }] : [];
+    },
     "/nodes": [],
     "/info": { Swarm: {} },
     "/services/queue": { ID: "queue", Spec: { Name: "queue" } },
     "/failover": { Kind: "failover", State: "failed", Slot: 1, Error: "the test ends here" },
   };
-  stub.state.respond = ({ path }) => ({
-    status: 200,
-    json: Object.entries(responses).find(([suffix]) => path.endsWith(suffix))?.[1] ?? {},
-  });
+  stub.state.respond = ({ path }) => {
+    if (path.endsWith("/standbys")) isBlocked = isReserved();
+    return { status: 200, json: Object.entries(responses).find(([suffix]) => path.endsWith(suffix))?.[1] ?? {} };
+  };
   function* readReply() {
     yield `${replies.shift()}\n`;
   }
@@ -50,6 +56,12 @@ test("`swarm failover` changes nothing if the user declines the first prompt", a
 test("`swarm failover` shows the age of each copy, and switches only the accepted replicas", async () => {
   const { stdout, writes } = await run("failover", ["y", "n", "y"], { Others: [first] });
   expect(stdout).toMatch(/db\.1 .*25s old.*queue\.1 .*25s old/s);
+  expect(writes).toEqual(["/swarm/init", "/skein/v1/services/queue/failover"]);
+});
+
+test("`swarm failover` waits until an interrupted move has been cleaned up", async () => {
+  const reserved = [true, true];
+  const { writes } = await run("failover", ["y", "n", "y"], { Others: [first] }, () => reserved.shift() === true);
   expect(writes).toEqual(["/swarm/init", "/skein/v1/services/queue/failover"]);
 });
 

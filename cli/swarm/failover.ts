@@ -2,7 +2,7 @@ import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import { type Progress, waitFor } from "../../client/wait.ts";
 import type { Node } from "../../model/api/responses.ts";
-import type { StandbyStatus } from "../../model/api/volume-responses.ts";
+import type { StandbyStatus, VolumeCopy } from "../../model/api/volume-responses.ts";
 import type { ManagerProbe, ProbedManager } from "../../model/cluster/manager-probe.ts";
 import { type Context, command } from "../command.ts";
 import { confirmDataLoss } from "../confirm.ts";
@@ -94,12 +94,30 @@ async function waitForStandbys(
     const awaited = nodes.filter(({ ID, Status: { State } }) =>
       returning.includes(ID) ? State !== "ready" : needed.includes(ID) && State === "unknown",
     );
-    if (awaited.length === 0) return { done: { result: failure } };
-    return { lines: awaited.map(({ ID, Description }) => `Waiting for node ${Description?.Hostname ?? ID}`) };
+    const lines = [
+      ...awaited.map(({ ID, Description }) => `Waiting for node ${Description?.Hostname ?? ID}`),
+      ...(await listReservedCopies(context, replicas)).map(
+        ({ Name, Hostname }) => `Waiting for the cleanup of an interrupted move of volume ${Name} to ${Hostname}`,
+      ),
+    ];
+    return lines.length === 0 ? { done: { result: failure } } : { lines };
   };
   return await waitFor(context, poll, {
     quiet,
     timeout: { ms: reportTimeoutMs, onExpiry: () => failure },
     interruptHint: 'Run "skein swarm failover" again to switch to the standby copies.',
   });
+}
+
+/** A move away from the failed server ends with that server, and blocks the failover until its files are cleaned up. */
+async function listReservedCopies(
+  { api }: Context,
+  replicas: readonly StandbyStatus[],
+): Promise<readonly VolumeCopy[]> {
+  const blocked = replicas.filter(({ Obstacle }) => Obstacle !== undefined);
+  if (blocked.length === 0) return [];
+  return (await api.get<readonly VolumeCopy[]>("/skein/v1/volumes")).filter(
+    ({ Name, Reserved, Availability }) =>
+      Reserved === true && Availability === "available" && blocked.some(({ Volumes }) => Volumes.includes(Name)),
+  );
 }
