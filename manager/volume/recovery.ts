@@ -73,7 +73,10 @@ export function formatLostDataHint(view: View, lost: LostData): string {
   const fixes = listRecoveries(view, lost).map(({ advice }) => advice);
   const lastResort = `start with an empty volume by running "skein volume forget ${names.join(" ")} --node ${hostname}"`;
   if (fixes.length === 0 || hasNoReportedFiles(view, names)) fixes.push(lastResort);
-  return `if the data is permanently lost, ${[...listCleanupFixes(view, lost), ...fixes].join(", or ")}`;
+  // A node is also marked as down if only its skeind is unreachable, and its primary then keeps the traffic.
+  const hasPrimary = Object.keys(lost.labels).some((key) => key.startsWith("skein.primary."));
+  const condition = hasPrimary ? " and another member is the primary" : "";
+  return `if the data is permanently lost${condition}, ${[...listCleanupFixes(view, lost), ...fixes].join(", or ")}`;
 }
 
 /** Offers both choices for a replica whose copies have gone back in time: the newest other copy, or these copies. */

@@ -42,6 +42,7 @@ export function describeQuorumLoss({ since, self, voters, fullDisks, isNonVoter,
   ];
   return {
     ...problem,
+    ...(unreachableNames.length >= quorum && { title: `${quorumLoss.title}, or ${self} is cut off` }),
     cause: sentences.filter((sentence) => sentence !== false).join(" "),
     command: "systemctl status skeind",
   };

@@ -115,7 +115,11 @@ export class ChannelRelay {
       return await withTimeout(times.requestMs, AbortSignal.any([signal, this.#port.signal]), (timeout) => {
         // Only errors need handling here. If the node replies with success, the channel handshake has already
         // completed.
-        query.send(client, { ...request, id }, timeout).catch(reject);
+        query.send(client, { ...request, id }, timeout).catch((error: unknown) => {
+          // The caller passes the error on under the name of its own node.
+          const isLost = this.#port.queryClientOf(to) !== client;
+          reject(isLost ? new SkeinError("UNAVAILABLE", { reason: `node ${name} is not reachable` }, error) : error);
+        });
         return abortable(promise, timeout);
       });
     } catch (error) {
