@@ -1,16 +1,20 @@
 import { setTimeout } from "node:timers/promises";
 import { until } from "../../../deploy/tools/until.ts";
 import { type Shop, servers } from "../../e2e/databases/patroni/shop.ts";
+import type { DiskLab } from "./disk-lab.ts";
 import { rebootMachines } from "./machine-reboot.ts";
+import { partialFaults } from "./partial-faults.ts";
+
+export type DiskShop = Shop<DiskLab>;
 
 export interface Case {
   readonly name: string;
   /** Runs before the measurement. */
-  readonly prepare?: (shop: Shop) => Promise<unknown>;
+  readonly prepare?: (shop: DiskShop, primary: string) => Promise<unknown>;
   /** Causes the event, and returns the servers that it takes out of service. Their own writers are not measured. */
-  readonly inject: (shop: Shop, primary: string) => Promise<readonly string[]>;
+  readonly inject: (shop: DiskShop, primary: string) => Promise<readonly string[]>;
   /** Returns the servers to service, as their provider would. The measurement includes this step. */
-  readonly repair?: (shop: Shop, affected: readonly string[]) => Promise<unknown>;
+  readonly repair?: (shop: DiskShop, affected: readonly string[]) => Promise<unknown>;
 }
 
 /** Longer than the target, so that no repair can end a pause. */
@@ -95,6 +99,7 @@ const cases: readonly Case[] = [
       return [];
     },
   },
+  ...partialFaults,
 ];
 
 /** Parses the arguments after `database`. */

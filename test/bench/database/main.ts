@@ -5,27 +5,34 @@ import { requirements } from "../../../deploy/setup/requirements.ts";
 import type { Steps } from "../../../deploy/tools/steps.ts";
 import { formatTable } from "../../../deploy/tools/table.ts";
 import { Shop, servers } from "../../e2e/databases/patroni/shop.ts";
-import { lab } from "../../e2e/harness/cluster.ts";
-import type { Case } from "./cases.ts";
-import { findPauses, formatPauses } from "./writes.ts";
+import { labName } from "../../e2e/harness/cluster.ts";
+import type { Case, DiskShop } from "./cases.ts";
+import { DiskLab } from "./disk-lab.ts";
+import { findPauses, formatPauses, formatRecovery } from "./writes.ts";
 
 /* Measures the shop's replicated database under faults and planned changes. docs/internals/benchmarks.md has the method. */
 
-export const databaseRequirements = [requirements.haproxy, requirements.postgresql, requirements.restic];
+export const databaseRequirements = [
+  requirements.faketime,
+  requirements.haproxy,
+  requirements.postgresql,
+  requirements.restic,
+];
 
-const columns = ["case", "SQL pauses", "HTTPS pauses", "lost orders"];
+const columns = ["case", "SQL pauses", "HTTPS pauses", "steady after", "lost orders"];
 const writers = ["https", ...servers];
 /** The time after a recovery in which a second pause would still be counted. */
 const aftermathMs = 3_000;
 
 /** Prints each result as soon as it is known, and a table at the end. Returns false if a case failed or lost an order. */
 export async function runDatabase(cases: readonly Case[], steps: Steps): Promise<boolean> {
+  const lab = new DiskLab(labName);
   const shop = new Shop(lab);
   await steps.step("servers", () => shop.prepare());
   const logs = `${cacheDirectory}/database-logs`;
   try {
     await steps.step("shop", () => shop.deploy());
-    shop.startHttpsWriter();
+    await shop.startHttpsWriter();
     return await measureAll(shop, cases, steps);
   } finally {
     shop.stopHttpsWriter();
@@ -36,7 +43,7 @@ export async function runDatabase(cases: readonly Case[], steps: Steps): Promise
   }
 }
 
-async function measureAll(shop: Shop, cases: readonly Case[], steps: Steps): Promise<boolean> {
+async function measureAll(shop: DiskShop, cases: readonly Case[], steps: Steps): Promise<boolean> {
   const rows: (readonly string[])[] = [];
   for (const each of cases) {
     const cells = await steps
@@ -51,13 +58,14 @@ async function measureAll(shop: Shop, cases: readonly Case[], steps: Steps): Pro
   return rows.every((row) => row.at(-1)?.startsWith("0 of "));
 }
 
-async function measure(shop: Shop, { prepare, inject, repair }: Case): Promise<readonly string[]> {
+async function measure(shop: DiskShop, { prepare, inject, repair }: Case): Promise<readonly string[]> {
   await shop.waitUntilComplete();
   await shop.waitForWrites(writers, Date.now());
   const primary = await shop.findServer("leader");
-  await prepare?.(shop);
+  await prepare?.(shop, primary);
   const from = Date.now();
   const affected = await inject(shop, primary);
+  const repairedAt = Date.now();
   await repair?.(shop, affected);
   await shop.waitUntilComplete();
   await shop.waitForWrites(writers, Date.now() + aftermathMs);
@@ -66,5 +74,10 @@ async function measure(shop: Shop, { prepare, inject, repair }: Case): Promise<r
     formatPauses(names.map((name) => findPauses(shop.readWrites(name), from, to)));
   const { total, lost } = await shop.findLostOrders();
   const survivors = servers.filter((name) => !affected.includes(name));
-  return [describe(survivors), describe(["https"]), `${lost.length} of ${total}`];
+  const recovery = formatRecovery(
+    ["https", ...survivors].map((name) => shop.readWrites(name)),
+    from,
+    repairedAt,
+  );
+  return [describe(survivors), describe(["https"]), recovery, `${lost.length} of ${total}`];
 }

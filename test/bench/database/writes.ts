@@ -26,3 +26,13 @@ export function formatPauses(pausesByWriter: readonly (readonly number[])[]): st
   const [worst = []] = pausesByWriter.toSorted((left, right) => Math.max(0, ...right) - Math.max(0, ...left));
   return worst.length === 0 ? "none" : worst.map((ms) => `${(ms / 1_000).toFixed(1)} s`).join(" + ");
 }
+
+/** Shows the time from the start of a fault to the end of the last pause of any writer while the fault lasted. */
+export function formatRecovery(writesByWriter: readonly (readonly Write[])[], from: number, to: number): string {
+  const ends = writesByWriter.flatMap((writes) => {
+    const times = [from, ...writes.map(({ at }) => at).filter((at) => at > from && at < to), to];
+    return times.filter((at, index) => at - (times[index - 1] ?? at) >= minPauseMs);
+  });
+  if (ends.length === 0) return "at once";
+  return ends.includes(to) ? "not before the end" : `${((Math.max(...ends) - from) / 1_000).toFixed(1)} s`;
+}

@@ -108,7 +108,7 @@ export class Server {
   }
 }
 
-function listFakeClockVariables(file: string): readonly string[] {
+export function listFakeClockVariables(file: string): readonly string[] {
   const [library] = globSync("/usr/lib{,64,/*}/faketime/libfaketimeMT.so.1");
   return [
     `LD_PRELOAD=${assertPresent(library, "libfaketime")}`,

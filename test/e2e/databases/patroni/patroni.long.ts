@@ -14,7 +14,7 @@ beforeAll(async () => {
   await lab.down();
   await shop.prepare();
   await shop.deploy();
-  shop.startHttpsWriter();
+  await shop.startHttpsWriter();
   await shop.waitUntilComplete();
   await shop.waitForWrites(writers, Date.now());
 }, 900_000);

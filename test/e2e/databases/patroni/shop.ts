@@ -20,13 +20,13 @@ interface Member {
 }
 
 /** The shop with its replicated database on three managers, and a writer on each of them and on the client. */
-export class Shop {
-  readonly lab: Lab;
+export class Shop<Servers extends Lab = Lab> {
+  readonly lab: Servers;
   /** Every lab host sees this directory. */
   readonly directory: string;
   #httpsWriter: ChildProcess | undefined;
 
-  constructor(lab: Lab) {
+  constructor(lab: Servers) {
     this.lab = lab;
     this.directory = `${getLabPaths(lab.name).stateDirectory}/members`;
   }
@@ -59,11 +59,14 @@ export class Shop {
     return this.sh("m1", `VERSION=${version} skein stack deploy --timeout 10m ${flags} ${files} 2>&1`);
   }
 
-  startHttpsWriter(): void {
+  /** The writer verifies the certificate of each new connection. */
+  async startHttpsWriter(): Promise<void> {
+    const env = { ...process.env, SSL_CERT_FILE: `${this.directory}/ca.pem` };
+    await this.sh("m1", `skein ingress ca >${env.SSL_CERT_FILE}`);
     const addresses = servers.map((host) => this.lab.host(host).address);
     const writer = ["python3", `${import.meta.dirname}/writer.py`, this.#getLog("https"), ...addresses];
     const [command = "", ...args] = ["nsenter", `--net=/run/netns/${this.lab.host("client").netns}`, ...writer];
-    this.#httpsWriter = spawn(command, args, { stdio: "inherit" });
+    this.#httpsWriter = spawn(command, args, { stdio: "inherit", env });
   }
 
   stopHttpsWriter(): void {

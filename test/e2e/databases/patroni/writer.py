@@ -31,7 +31,7 @@ def connect_https():
     addresses.append(addresses.pop(0))
     connection = http.client.HTTPConnection("shop.test")
     plain = socket.create_connection((addresses[0], 443), timeout=3)
-    connection.sock = ssl._create_unverified_context().wrap_socket(plain, server_hostname="shop.test")
+    connection.sock = ssl.create_default_context().wrap_socket(plain, server_hostname="shop.test")
     return connection
 
 

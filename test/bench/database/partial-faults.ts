@@ -1,0 +1,88 @@
+import { setTimeout } from "node:timers/promises";
+import { until } from "../../../deploy/tools/until.ts";
+import { servers } from "../../e2e/databases/patroni/shop.ts";
+import type { Case, DiskShop } from "./cases.ts";
+
+/* The faults of a server that is half alive. */
+
+/** Longer than the target, so that no repair can end a pause. */
+const faultMs = 48_000;
+
+function defineFault(
+  name: string,
+  inject: (shop: DiskShop, host: string) => Promise<unknown>,
+  rest?: Partial<Case>,
+): Case {
+  return { name, inject: (shop, primary) => inject(shop, primary).then(() => [primary]), ...rest };
+}
+
+async function keepDiskFull({ lab }: DiskShop, host: string): Promise<void> {
+  for (const end = Date.now() + faultMs; Date.now() < end; await setTimeout(500)) await lab.fillDisk(host);
+}
+
+async function flap({ lab }: DiskShop, host: string): Promise<void> {
+  for (let elapsedMs = 0; elapsedMs < faultMs; elapsedMs += 12_000) {
+    await lab.cut(host);
+    await setTimeout(8_000);
+    await lab.heal(host);
+    await setTimeout(4_000);
+  }
+}
+
+/** Only the leader's clock can affect other servers, so this restarts the other managers until the host leads. */
+async function makeLeaderWithFakeClock(shop: DiskShop, host: string): Promise<void> {
+  const { lab } = shop;
+  const restart = (name: string): Promise<void> => lab.stopAgent(name).then(() => lab.start(name));
+  lab.setClock(host, "+0");
+  await restart(host);
+  await until({ what: `${host} to be the leader`, timeoutMs: 180_000, everyMs: 1_000 }, async () => {
+    const nodes = await shop.sh(host, "skein node ls --format '{{.Hostname}} {{.ManagerStatus}}'").catch(() => "");
+    const leader = servers.find((name) => nodes.includes(`${name} Leader`));
+    if (leader !== undefined && leader !== host && !nodes.includes("Unreachable")) await restart(leader);
+    return leader === host;
+  });
+}
+
+/** Exits with 1 unless PostgreSQL has rejected a connection. */
+const slotHog = `
+import psycopg2, sys, time
+connections, is_full, end = [], False, time.time() + ${faultMs / 1_000}
+while time.time() < end:
+    try:
+        connections.append(psycopg2.connect(user="postgres"))
+    except psycopg2.OperationalError as error:
+        is_full = is_full or "too many clients" in str(error)
+        time.sleep(0.05)
+sys.exit(not is_full)`;
+
+export const partialFaults: readonly Case[] = [
+  defineFault("full-disk", keepDiskFull, { repair: ({ lab }, [host = ""]) => lab.freeDisk(host) }),
+  defineFault("hanging-disk", ({ lab }, host) => lab.withFrozenDisk(host, () => setTimeout(faultMs))),
+  defineFault("read-only-disk", ({ lab }, host) => lab.breakDisk(host).then(() => setTimeout(faultMs)), {
+    repair: ({ lab }, [host = ""]) => lab.repairDisk(host).then(() => lab.start(host)),
+  }),
+  defineFault("packet-loss", ({ lab }, host) => lab.drop(host, 30).then(() => setTimeout(faultMs)), {
+    repair: ({ lab }, [host = ""]) => lab.drop(host, 0),
+  }),
+  defineFault("flapping-link", flap),
+  defineFault(
+    "wrong-clock",
+    ({ lab }, host) => {
+      lab.setClock(host, "+70d");
+      return setTimeout(faultMs);
+    },
+    { prepare: makeLeaderWithFakeClock, repair: async ({ lab }, [host = ""]) => lab.setClock(host, "+0") },
+  ),
+  defineFault("no-connection-slot", (shop, host) =>
+    shop.sh(host, `docker exec $(docker ps -q -f name=shop_db.[0-9]) python3 -c '${slotHog}'`),
+  ),
+  defineFault(
+    "restored-snapshot",
+    async ({ lab }, host) => {
+      await lab.restoreSnapshot(host);
+      await lab.start(host);
+      await setTimeout(faultMs);
+    },
+    { prepare: ({ lab }, host) => lab.takeSnapshot(host).then(() => setTimeout(20_000)) },
+  ),
+];
