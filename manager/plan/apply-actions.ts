@@ -16,7 +16,7 @@ import { getCurrentRevision, getRevisionsAfterRollback, withRollbackAuth } from 
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
 import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { replicaRole } from "../../model/task/role.ts";
-import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
+import { type DesiredState, isAssigned, markAbandoned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { resolveSpec } from "../store/references.ts";
 import { findBlockingConflict } from "../store/routes.ts";
@@ -101,6 +101,15 @@ function applyAction(draft: Draft, service: ConfiguredService, action: Action, c
       return;
     case "held":
       draft.put("task", { ...assertPresent(draft.task(action.task.id), "the held task"), wasHeld: true });
+      return;
+    case "withdrawal": {
+      const { task, withdrawal } = action;
+      const unmarked = omit(assertPresent(draft.task(task.id), "the withdrawn task"), ["withdrawal"]);
+      draft.put("task", { ...unmarked, ...(withdrawal && { withdrawal }) });
+      return;
+    }
+    case "fence":
+      draft.put("task", markAbandoned(assertPresent(draft.task(action.task.id), "the fenced task")));
       return;
     case "updateStatus":
       draft.put("service", withUpdateStatus(draft.service(service.id) ?? service, action.status));

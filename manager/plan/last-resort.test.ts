@@ -10,6 +10,7 @@ import { ScenarioRunner } from "./scenario/runner.ts";
 /** The commands that give w1 each condition with a filter. The other conditions only affect the ranking. */
 const faults = {
   "disk-full": ["describe w1 full=/var/lib/docker"],
+  "disk-read-only": ["describe w1 readonly=/var/lib/docker"],
   "runtime-hung": ["describe w1 hang=stuck", "wait 10000"],
   "no-data-path": ["describe w1 mesh=none", "describe w2 unreachable=w1", "wait 15000"],
 } as const satisfies Partial<Record<ConditionKind, readonly string[]>>;

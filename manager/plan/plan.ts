@@ -26,7 +26,7 @@ import { allocateEndpoint } from "./place/allocate.ts";
 import { placePendingTasks } from "./place/place.ts";
 import { relocateWaitingTasks } from "./place/volume-affinity.ts";
 import { orphanTasks, reapNetworks, reapService } from "./reap.ts";
-import { noActions, type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
+import { mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
 import { reconcileAttachment } from "./reconcile/attachment.ts";
 import { createDisruptionBudget } from "./reconcile/disruption-budget.ts";
 import { reconcileGlobal } from "./reconcile/global.ts";
@@ -37,6 +37,7 @@ import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileSchedule } from "./reconcile/scheduled-job.ts";
 import { reconcileStoppedService } from "./reconcile/stop.ts";
+import { reconcileWithdrawals } from "./reconcile/withdrawal.ts";
 import { reconcileHeldUpdate } from "./release/held-update.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
 import { getNextConditionCheck, trackConditions } from "./track-conditions.ts";
@@ -245,8 +246,11 @@ function* reconcile(
   const input = { ...context, service, tasks };
   const mode = getMode(service.spec.Mode);
   switch (mode.kind) {
-    case "replicated":
-      return yield* reconcileReplicated({ ...input, cleanSlots, replicas: mode.replicas });
+    case "replicated": {
+      const withdrawals = reconcileWithdrawals(input);
+      if (withdrawals.actions.length > 0) return withdrawals;
+      return mergeResults([withdrawals, yield* reconcileReplicated({ ...input, cleanSlots, replicas: mode.replicas })]);
+    }
     case "global":
       return reconcileGlobal({ ...input, nodes });
     case "replicated-job":

@@ -52,7 +52,9 @@ function buildCondition(
   const isEscalating = isConfirmed && !isWidespread && previous?.state !== "active" && previous?.state !== "pending";
   const restartsDelay = isEscalating && conditionRules[kind].evacuates !== undefined;
   const since = previous === undefined || restartsDelay ? now : Math.min(previous.since, now);
-  if (now < since + conditionRules[kind].delayMs) return { kind, since, detail, state: "pending" };
+  // A node that has lost its session too needs no further proof, and a flapping link may be down only briefly.
+  const isProven = isConfirmed && (node.status.state === "down" || previous?.state === "active");
+  if (!isProven && now < since + conditionRules[kind].delayMs) return { kind, since, detail, state: "pending" };
   if (!isConfirmed) return { kind, since, detail, state: "unconfirmed" };
   return { kind, since, detail, state: isWidespread ? "widespread" : "active" };
 }

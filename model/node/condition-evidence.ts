@@ -23,13 +23,15 @@ export function collectEvidence(nodes: readonly Node[], now: Instant): readonly 
   const connected = nodes.filter(({ status }) => status.state !== "down");
   const isolated = findIsolatedNodes(connected);
   const isolatedNodes = new Set(isolated.map(({ node }) => node));
-  // A node that is down or isolated already explains the faults of all its links.
+  // A node that is down or isolated already explains why its links are silent.
   const linked = connected.filter((node) => !isolatedNodes.has(node));
+  // Packet loss and a flapping link also interrupt the node's session.
+  const down = nodes.filter(({ status }) => status.state === "down");
   return [
     ...nodes.flatMap((node) => findLocalEvidence(node, now)),
     ...isolated,
     ...attributeLinks(listLinks(linked, "unreachablePeers"), "peer-unreachable", "no overlay traffic passes"),
-    ...attributeLinks(listLinks(linked, "lossyPeers"), "packet-loss", "overlay packets are lost"),
+    ...attributeLinks(listLinks(linked, "lossyPeers", down), "packet-loss", "overlay packets are lost"),
   ];
 }
 
@@ -46,11 +48,16 @@ function findLocalEvidence(node: Node, now: Instant): readonly Evidence[] {
   const evidence: Evidence[] = [];
   const add = (kind: ConditionKind, detail: string): number => evidence.push({ kind, node, detail, isConfirmed: true });
   if (getFlappingEnd(node) > now) add("flapping", "the node went down repeatedly within a few minutes");
+  // A broken disk takes the engine, and then the node, down. The last report names the cause.
+  const { readOnlyDisks = [], hungDisks = [] } = node.description ?? {};
+  if (readOnlyDisks.length > 0) add("disk-read-only", `writes fail in ${readOnlyDisks.join(" and ")}`);
+  if (hungDisks.length > 0) add("disk-hung", `writes hang in ${hungDisks.join(" and ")}`);
   if (node.status.state === "down") return evidence;
   if (node.description?.runtimeHang) add("runtime-hung", node.description.runtimeHang);
   if (node.isRaftBlocked)
     add("raft-blocked", "this manager receives no Raft entries, and does not count towards quorum");
-  else if (node.isLogStalled) add("disk-hung", "this manager saves no Raft entries, and does not count towards quorum");
+  else if (node.isLogStalled && hungDisks.length === 0)
+    add("disk-hung", "this manager saves no Raft entries, and does not count towards quorum");
   if (getStartFailureEnd(node) > now) add("starts-fail", "containers that start on other nodes fail to start here");
   if (node.description?.isLowOnMemory) add("low-memory", "the host has almost no memory available");
   return evidence;
@@ -62,10 +69,15 @@ interface Link {
   readonly peer: Node;
 }
 
-function listLinks(nodes: readonly Node[], field: "unreachablePeers" | "lossyPeers"): readonly Link[] {
+/** The reports of `otherPeers` do not count. */
+function listLinks(
+  nodes: readonly Node[],
+  field: "unreachablePeers" | "lossyPeers",
+  otherPeers: readonly Node[] = [],
+): readonly Link[] {
   const reporters = nodes.filter(({ description }) => (description?.[field]?.length ?? 0) > 0);
   if (reporters.length === 0) return [];
-  const nodesById = new Map<string, Node>(nodes.map((node) => [node.id, node]));
+  const nodesById = new Map<string, Node>([...nodes, ...otherPeers].map((node) => [node.id, node]));
   return reporters.flatMap((reporter) =>
     [...new Set(reporter.description?.[field])].flatMap((id) => {
       const peer = nodesById.get(id);
@@ -92,7 +104,7 @@ function findIsolatedNodes(nodes: readonly Node[]): readonly Evidence[] {
 }
 
 /**
- * Attributes each link to the end that has more faulty links, or else to its reporter. A node with a broken interface
+ * Attributes each link to the end that is down or has more faulty links, or else to its reporter. A node with a broken interface
  * reports all its peers, and so gets the condition itself.
  */
 function attributeLinks(links: readonly Link[], kind: ConditionKind, symptom: string): readonly Evidence[] {
@@ -103,7 +115,7 @@ function attributeLinks(links: readonly Link[], kind: ConditionKind, symptom: st
     peers.set(peer, getPeers(peer).add(reporter));
   }
   const linksByNode = Map.groupBy(links, ({ reporter, peer }) =>
-    getPeers(peer).size > getPeers(reporter).size ? peer : reporter,
+    peer.status.state === "down" || getPeers(peer).size > getPeers(reporter).size ? peer : reporter,
   );
   return [...linksByNode].map(([node, ownLinks]) => ({
     kind,

@@ -5,7 +5,7 @@ import type { Node } from "./node.ts";
 /** The tasks that an effect applies to. `networked` tasks use an overlay network or the routing mesh. */
 type TaskScope = "all" | "networked";
 
-/** No effect keeps a task from the only node where it can run. A condition only makes other nodes preferable. */
+/** No effect takes away a service that only this node can provide. */
 export interface ConditionEffects {
   /** The node gets these tasks only if no other node can run them. It is no target for a rebalance or a volume move. */
   readonly lastResortFor?: TaskScope;
@@ -15,6 +15,8 @@ export interface ConditionEffects {
   readonly evacuates?: TaskScope;
   /** When the node reconnects, the running replacements of its tasks are kept. */
   readonly keepsReplacements?: true;
+  /** A member of a set stops on this node, if the other members can serve without it. */
+  readonly withdrawsMembers?: true;
 }
 
 interface ConditionRule extends ConditionEffects {
@@ -25,7 +27,14 @@ interface ConditionRule extends ConditionEffects {
 }
 
 const rules = {
-  "disk-full": { label: "disk full", level: "error", delayMs: 0, lastResortFor: "all" },
+  "disk-full": { label: "disk full", level: "error", delayMs: 0, lastResortFor: "all", withdrawsMembers: true },
+  "disk-read-only": {
+    label: "disk read-only",
+    level: "error",
+    delayMs: 0,
+    lastResortFor: "all",
+    withdrawsMembers: true,
+  },
   "runtime-hung": { label: "runtime hung", level: "error", delayMs: 10_000, lastResortFor: "all", evacuates: "all" },
   "no-data-path": {
     label: "no data path",
@@ -34,11 +43,11 @@ const rules = {
     lastResortFor: "networked",
     evacuates: "networked",
   },
-  "disk-hung": { label: "disk hung", level: "error", delayMs: 0, isAvoided: true },
+  "disk-hung": { label: "disk hung", level: "error", delayMs: 0, isAvoided: true, withdrawsMembers: true },
   "raft-blocked": { label: "Raft blocked", level: "error", delayMs: 0 },
   "starts-fail": { label: "starts fail", level: "error", delayMs: 0, isAvoided: true },
   "peer-unreachable": { label: "peer unreachable", level: "error", delayMs: 20_000 },
-  "packet-loss": { label: "packet loss", level: "warning", delayMs: 20_000, isAvoided: true },
+  "packet-loss": { label: "packet loss", level: "warning", delayMs: 5_000, isAvoided: true, withdrawsMembers: true },
   flapping: { label: "flapping", level: "warning", delayMs: 0, isAvoided: true, keepsReplacements: true },
   "low-memory": { label: "low memory", level: "warning", delayMs: 30_000, isAvoided: true },
 } as const satisfies Record<string, ConditionRule>;
@@ -86,6 +95,22 @@ export function findCondition(
   matches: (effects: ConditionEffects) => boolean | undefined,
 ): NodeCondition | undefined {
   return node && getConditions(node).find((condition) => matches(getEffects(condition)));
+}
+
+/** Returns the condition that makes members leave the node. A stalled Raft log may also be due to a slow link. */
+export function findMemberFault(node: Node): NodeCondition | undefined {
+  return getConditions(node).find(
+    (condition) => getEffects(condition).withdrawsMembers && (condition.kind !== "disk-hung" || hasHungDisk(node)),
+  );
+}
+
+/** Like `findMemberFault`, but includes packet loss that is still pending or unconfirmed. */
+export function mayHaveMemberFault(node: Node): boolean {
+  return findMemberFault(node) !== undefined || node.conditions?.some(({ kind }) => kind === "packet-loss") === true;
+}
+
+export function hasHungDisk({ description }: Node): boolean {
+  return (description?.hungDisks?.length ?? 0) > 0;
 }
 
 /** Whether the scheduler ranks the node below healthy nodes. */

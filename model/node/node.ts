@@ -151,6 +151,10 @@ export interface NodeDescription {
    * only the tasks that no other node can run.
    */
   readonly exhaustedDisks?: readonly string[];
+  /** The data directories whose disk completes no writes. */
+  readonly hungDisks?: readonly string[];
+  /** The data directories whose file system rejects all writes. */
+  readonly readOnlyDisks?: readonly string[];
   /** The operation that hangs in the container runtime, although the engine responds. Empty or absent if none hangs. */
   readonly runtimeHang?: string;
   /** The IDs of the nodes that respond to none of this node's liveness probes. */

@@ -179,6 +179,8 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
     meshReach: choice(...meshReachabilityValues),
     fullDisks: list(freeText),
     exhaustedDisks: list(freeText),
+    hungDisks: list(freeText),
+    readOnlyDisks: list(freeText),
     runtimeHang: freeText,
     unreachablePeers: list(freeText),
     lossyPeers: list(freeText),

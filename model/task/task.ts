@@ -8,6 +8,7 @@ import type { CheckStatuses } from "./checks.ts";
 import type { ClosedPorts } from "./closed-ports.ts";
 import { replacesLostTask, type TaskOrigin } from "./origin.ts";
 import { isCommand, type TaskRole } from "./role.ts";
+import type { Withdrawal } from "./withdrawal.ts";
 
 /**
  * One container of a service. The spec, service, slot and assigned node are immutable, so any change creates a new
@@ -88,10 +89,11 @@ export interface Task {
    */
   readonly away?: Instant;
   /**
-   * Set if a user has given up the task's volume data while the task may still be running. All nodes reject traffic to
-   * the task, and its addresses stay reserved, until its node confirms the stop or is removed.
+   * Set if the task may still be running, although a user has given up its volume data or it is withdrawn. All nodes
+   * reject traffic to the task, and its addresses stay reserved, until its node confirms the stop or is removed.
    */
   readonly isAbandoned?: true;
+  readonly withdrawal?: Withdrawal;
   /**
    * Set if the task must move because its node is overcommitted. Older tasks have priority and stay on the node. The
    * task keeps running until its replacement is running.

@@ -58,6 +58,20 @@ test("reports 20% packet loss within 45 seconds, and until the loss ends", () =>
   expect(changes[1]?.[0]).toBeGreaterThan(600_000);
 });
 
+test("reports a link that is down for eight of twelve seconds at its second outage, and for a minute afterwards", () => {
+  const { changes } = run(200_000, (now) => (now > 0 && now < 48_000 && now % 12_000 < 8_000 ? undefined : 1));
+  const lossyTimes = changes.filter(([, state]) => state === "lossy").map(([at]) => at);
+  expect(lossyTimes[0]).toBeLessThan(22_000);
+  expect(changes.at(-1)).toEqual([expect.toSatisfy((at) => at > 96_000 && at < 105_000), 0]);
+});
+
+test.each<[string, Link]>([
+  ["two outages in two minutes", (now) => (now > 0 && now % 120_000 < 8_000 ? undefined : 1)],
+  ["a late start and one outage", (now) => (now < 40_000 && now % 30_000 < 8_000 ? undefined : 1)],
+])("does not count %s as packet loss", (_, link) => {
+  expect(run(600_000, link).changes.filter(([, state]) => state === "lossy")).toEqual([]);
+});
+
 test("does not count a stall of this process as silence", () => {
   const tracker = new LivenessTracker();
   tracker.watch(new Set([1]), 0);

@@ -24,6 +24,8 @@ const samplingIntervalMs = 500;
  * that a short interruption does not count as packet loss.
  */
 const loss = { responses: 64, suspectGaps: 2, lossyGaps: 6 } as const;
+/** A link that becomes unresponsive twice within this time is flapping, and counts as lossy for as long again. */
+const flapMs = 60_000;
 
 interface ProbeState {
   dueAt: MonotonicTime;
@@ -39,6 +41,9 @@ interface ProbeState {
   /** The value of `responseCount` at each recent gap. */
   gaps: number[];
   isLossy: boolean;
+  /** The last time at which the node became unresponsive. */
+  outageAt: MonotonicTime;
+  isFlapping: boolean;
 }
 
 /** Schedules liveness probes, and tracks the silence and packet loss of each node. Nodes are identified by node index. */
@@ -51,7 +56,15 @@ export class LivenessTracker {
     for (const nodeIndex of nodeIndexes) {
       if (this.#nodes.has(nodeIndex)) continue;
       const counters = { sent: 0, answered: 0, timeoutMs: 0, silentMs: 0, responseCount: 0 };
-      this.#nodes.set(nodeIndex, { dueAt: now, sentAt: now, ...counters, gaps: [], isLossy: false });
+      this.#nodes.set(nodeIndex, {
+        dueAt: now,
+        sentAt: now,
+        ...counters,
+        gaps: [],
+        isLossy: false,
+        outageAt: Number.NEGATIVE_INFINITY,
+        isFlapping: false,
+      });
     }
   }
 
@@ -78,7 +91,8 @@ export class LivenessTracker {
 
   get lossy(): readonly number[] {
     const lossy: number[] = [];
-    for (const [nodeIndex, { isLossy }] of this.#nodes) if (isLossy) lossy.push(nodeIndex);
+    for (const [nodeIndex, { isLossy, isFlapping, silentMs }] of this.#nodes)
+      if (isLossy || (isFlapping && silentMs < silenceMs.unreachable)) lossy.push(nodeIndex);
     return lossy;
   }
 
@@ -96,6 +110,7 @@ export class LivenessTracker {
       // Also include probes that are due soon, so that the process wakes up only once for all of them.
       const toleranceMs = node.timeoutMs > 0 ? 10 : Math.min(this.#getIntervalMs(node), probeIntervalMs) / 4;
       if (node.dueAt > now + toleranceMs) continue;
+      trackOutages(node, now);
       node.silentMs += node.timeoutMs;
       if (node.silentMs >= silenceMs.unreachable) Object.assign(node, { gaps: [], isLossy: false });
       node.timeoutMs = Math.min(getTimeoutMs(node.silentMs), this.#getIntervalMs(node));
@@ -122,9 +137,20 @@ export class LivenessTracker {
   }
 
   #getIntervalMs({ gaps }: ProbeState): number {
-    const intervalMs = gaps.length >= loss.suspectGaps ? samplingIntervalMs : probeIntervalMs;
+    const intervalMs = gaps.length > 0 ? samplingIntervalMs : probeIntervalMs;
     return Math.max(intervalMs, this.#nodes.size * intervalMsPerNode);
   }
+}
+
+/** Call this before the timeout is added to the silence. A node that has never responded is still starting. */
+function trackOutages(node: ProbeState, now: MonotonicTime): void {
+  const { silentMs, timeoutMs, responseCount, outageAt } = node;
+  const isRecent = now - outageAt <= flapMs;
+  node.isFlapping &&= isRecent;
+  if (responseCount === 0 || silentMs >= silenceMs.unresponsive || silentMs + timeoutMs < silenceMs.unresponsive)
+    return;
+  node.isFlapping = isRecent;
+  node.outageAt = now;
 }
 
 function getTimeoutMs(silentMs: number): number {

@@ -22,6 +22,7 @@ import {
   isTerminal,
   type Task,
 } from "../../model/task/task.ts";
+import { isWithdrawn } from "../../model/task/withdrawal.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { isMoveActive } from "../../model/volume/switch.ts";
 import { parseConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
@@ -87,6 +88,7 @@ function checkSuccessorPrepared({ state }: TestLeader, old: Task): void {
   if (old.status.state !== "running" || node?.status.state !== "ready" || node.spec.Availability !== "active") return;
   if (!satisfiesConstraints(parseConstraints(old.spec.Placement?.Constraints ?? []), node) || old.crowded === true)
     return;
+  if (isWithdrawn(old)) return;
   const successors = [...state.tasksOfService(service.id)].filter(
     (task) => isSuccessor(task) && isUpdateStep(task) && task.startAfterTask === old.id && isLive(task),
   );

@@ -22,7 +22,7 @@ import { checkConverged } from "./convergence-invariants.ts";
 import { checkEntry } from "./entry-invariants.ts";
 import { ExtensionInvariants } from "./extension-invariants.ts";
 import { FaultInvariants } from "./faults/fault-invariants.ts";
-import { faultKinds, NodeFaults } from "./faults/node-faults.ts";
+import { faultKinds, memberFaults, NodeFaults } from "./faults/node-faults.ts";
 import { checkSingleWriterPerSlot } from "./fencing-invariant.ts";
 import { checkIndexIsUpToDate } from "./index-invariants.ts";
 import { assertInvariant } from "./invariant.ts";
@@ -190,7 +190,7 @@ export class ClusterSimulation {
       this.#faults.impair(
         asId(name),
         assertPresent(
-          faultKinds.find((kind) => kind === option),
+          [...faultKinds, ...memberFaults].find((kind) => kind === option),
           `the fault ${option}`,
         ),
       ),
@@ -199,7 +199,7 @@ export class ClusterSimulation {
 
   /** Advances the worker's containers by one random step, or else to their desired states. A hung runtime does nothing. */
   #advance(worker: Worker | undefined, random?: Random): void {
-    if (worker === undefined || this.#faults.has(worker.id, "hang")) return;
+    if (worker === undefined || this.#faults.has(worker.id, "hang") || this.#faults.has(worker.id, "frozen")) return;
     if (random === undefined) worker.finish();
     else worker.move(random);
   }

@@ -304,7 +304,7 @@ class WorkerImpl implements Worker {
       log,
       stateDir: options.daemonStateDir ?? options.stateDir,
       engineDirectory: async () => (await engine.info()).directory,
-      onChange: (exhaustedDisks) => this.#session.updateDescription({ exhaustedDisks }),
+      onChange: (fields) => this.#session.updateDescription(fields),
     });
     // A manager that a recovery has replaced may boot again, and would stop the tasks of the recovered cluster.
     let { listedManagers = [] } = savedState;

@@ -15,22 +15,43 @@ interface ConditionAdvice {
 }
 
 const advice: Readonly<Record<ConditionKind, ConditionAdvice>> = {
-  "disk-full": { title: (name) => `The disk on ${name} is full`, command: () => "docker system df", isLocal: true },
+  "disk-full": {
+    title: (name) => `Writes fail on ${name}: the disk is full`,
+    command: () => "docker system df",
+    isLocal: true,
+  },
+  "disk-read-only": {
+    title: (name) => `Writes fail on ${name}: the disk is read-only`,
+    command: () => "dmesg",
+    isLocal: true,
+  },
   "runtime-hung": {
     title: (name) => `The container runtime on ${name} is not responding`,
     command: () => "journalctl -u containerd -u docker",
     isLocal: true,
   },
   "no-data-path": { title: (name) => `Node ${name} has no data path`, command: () => "skein doctor" },
-  "disk-hung": { title: (name) => `The disk on ${name} is not responding`, command: () => "dmesg", isLocal: true },
+  "disk-hung": {
+    title: (name) => `Writes hang on ${name}: the disk is not responding`,
+    command: () => "dmesg",
+    isLocal: true,
+  },
   "raft-blocked": { title: (name) => `The leader cannot reach manager ${name}`, command: () => "skein doctor" },
   "starts-fail": {
     title: (name) => `Containers fail to start on ${name}`,
     command: ({ id }) => `skein node ps --no-trunc ${id}`,
   },
   "peer-unreachable": { title: (name) => `Node ${name} cannot reach some nodes`, command: () => "skein doctor" },
-  "packet-loss": { title: (name) => `Node ${name} is losing packets`, command: () => "ip -s link", isLocal: true },
-  flapping: { title: (name) => `Node ${name} is flapping`, command: () => "journalctl -u skeind", isLocal: true },
+  "packet-loss": {
+    title: (name) => `Requests to ${name} are slow or fail: the node is losing packets`,
+    command: () => "ip -s link",
+    isLocal: true,
+  },
+  flapping: {
+    title: (name) => `Tasks on ${name} keep becoming unavailable: the node is flapping`,
+    command: () => "journalctl -u skeind",
+    isLocal: true,
+  },
   "low-memory": {
     title: (name) => `Node ${name} is nearly out of memory`,
     command: () => "docker stats --no-stream",
@@ -38,11 +59,14 @@ const advice: Readonly<Record<ConditionKind, ConditionAdvice>> = {
   },
 };
 
+/** These conditions take a node down. They must outlast its downtime, or no alert would name the cause. */
+const causesOfDowntime: readonly ConditionKind[] = ["flapping", "packet-loss", "disk-hung", "disk-read-only"];
+
 /** Returns one problem for each condition, so that each condition triggers its own alert. */
 export function findConditionProblems(node: Node): readonly Problem[] {
   const name = getHostname(node);
-  // The last reports of a down node are outdated. Flapping must outlast each downtime, or it would never be alerted.
-  const conditions = getConditions(node).filter(({ kind }) => kind === "flapping" || !isDownOrLocked(node));
+  // The other reports of a down node are outdated.
+  const conditions = getConditions(node).filter(({ kind }) => causesOfDowntime.includes(kind) || !isDownOrLocked(node));
   return conditions.map((condition) => {
     const { kind } = condition;
     // A start that has timed out was already hanging, so the alert needs no further delay.

@@ -71,6 +71,8 @@ const validateNode = object({
       memoryBytes: optional(number),
       genericResources: optional(list(resource)),
       unreachablePeers: optional(list(text)),
+      hungDisks: optional(list(text)),
+      readOnlyDisks: optional(list(text)),
       lossyPeers: optional(list(text)),
       engineLabels: optional(labels),
       encryption: optional(object({ problem: text, unreachedPeers: optional(list(text)) })),

@@ -40,7 +40,9 @@ export class PendingQueue {
       oldReason === newReason &&
       (before === undefined ||
         after === undefined ||
-        (before.nodeId === after.nodeId && isSameGroup(getGroupKey(before), getGroupKey(after))));
+        (before.nodeId === after.nodeId &&
+          before.withdrawal?.state === after.withdrawal?.state &&
+          isSameGroup(getGroupKey(before), getGroupKey(after))));
     if (before !== undefined && oldReason !== undefined && !staysInGroup) this.#remove(before, oldReason);
     if (after !== undefined && newReason !== undefined && !staysInGroup) this.#add(after, newReason);
     const serviceId = (after ?? before)?.serviceId;

@@ -4,12 +4,14 @@ import type { Pausable } from "../../../base/pausable.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
+import { getHostname } from "../../../model/node/description.ts";
 import { getServingService, hasServingConfig } from "../../../model/release/hold.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
 import { withBlockedReason } from "../../../model/task/blocked-reason.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
+import { explainWithdrawal, isWithdrawn } from "../../../model/task/withdrawal.ts";
 import { hasDataMounts, listReadPaths } from "../../../model/volume/data-mount.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressExplanation } from "../../../scheduler/filter.ts";
@@ -407,6 +409,8 @@ class GroupPlacer {
 
   #assign(task: Task, host: Host, message: string): Task {
     const { id, slice } = host.node;
+    if (isWithdrawn(task))
+      return withExplanation(task, { text: explainWithdrawal(task.withdrawal, getHostname(host.node)), filters: [] });
     const [supersededCopy] = findSupersededCopies(this.#draft, task, id);
     if (supersededCopy !== undefined)
       return withExplanation(task, { text: explainSupersededCopy(this.#draft, task, supersededCopy), filters: [] });

@@ -8,6 +8,7 @@ import type { UpdateStatus } from "../../../model/service/service.ts";
 import type { TaskOrigin } from "../../../model/task/origin.ts";
 import type { CanaryRole, TaskRole } from "../../../model/task/role.ts";
 import type { DesiredState, Task, TaskMove, TaskRestart } from "../../../model/task/task.ts";
+import type { Withdrawal } from "../../../model/task/withdrawal.ts";
 
 /**
  * An action that a reconciler requests. Reconcilers are pure functions of the cluster state and the time. They
@@ -19,6 +20,9 @@ export type Action =
   | { readonly kind: "away"; readonly task: Task; readonly since: Instant }
   /** Sets `wasHeld`. */
   | { readonly kind: "held"; readonly task: Task }
+  | { readonly kind: "withdrawal"; readonly task: Task; readonly withdrawal: Withdrawal | undefined }
+  /** Sets `isAbandoned`. */
+  | { readonly kind: "fence"; readonly task: Task }
   | { readonly kind: "updateStatus"; readonly status: UpdateStatus | undefined }
   /** Promotes a canary task to a replica, or changes whether it receives traffic. */
   | { readonly kind: "role"; readonly task: Task; readonly role: TaskRole }

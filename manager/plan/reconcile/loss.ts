@@ -5,6 +5,7 @@ import { conditionRules, findCondition } from "../../../model/node/condition.ts"
 import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isAssigned, isRunning, isTerminal, type Task } from "../../../model/task/task.ts";
+import { isWithdrawn } from "../../../model/task/withdrawal.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { staysDuringDrain } from "../../volume/move-checks.ts";
 import type { ClusterIndex } from "../index/cluster-index.ts";
@@ -59,6 +60,7 @@ function getLossReason(
   if (task.nodeId === undefined || isWaitingForVolumeNode(task, service, view)) return undefined;
   if (task.homeId !== undefined && !isAssigned(task)) return "gone";
   if (node === undefined) return "gone";
+  if (isWithdrawn(task)) return "evicted";
   if (node.status.state === "down") {
     // A task of a global service cannot move to another node. The task resumes when its node returns.
     if (slot.nodeId !== undefined) return undefined;

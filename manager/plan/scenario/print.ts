@@ -139,6 +139,8 @@ export class Printer {
       ...(task.away === undefined ? [] : ["away"]),
       ...(failsReadyCheck(task) ? ["unready"] : []),
       ...(passesPrimaryCheck(task) ? ["primary"] : []),
+      ...(task.withdrawal === undefined ? [] : [`withdrawal=${task.withdrawal.state}`]),
+      ...(task.withdrawal !== undefined && task.isAbandoned === true ? ["fenced"] : []),
       ...(task.crowded === true ? ["crowded"] : []),
       ...(desiredState === "ready" && after !== undefined ? [`after=${after}`] : []),
       ...(task.replaces !== undefined && compareStates(status.state, "running") < 0

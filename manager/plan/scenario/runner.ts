@@ -369,6 +369,8 @@ function applyDescriptionOption(before: NodeDescription, arg: string): NodeDescr
   const named = amount.split(",").map((Value) => ({ NamedResourceSpec: { Kind: kind, Value } }));
   if (key === "cpus") return { ...before, nanoCpus: Number(value) * 1e9 };
   if (key === "full") return { ...before, exhaustedDisks: value === "" ? [] : [value] };
+  if (key === "hung") return { ...before, hungDisks: value === "" ? [] : [value] };
+  if (key === "readonly") return { ...before, readOnlyDisks: value === "" ? [] : [value] };
   if (key === "hang") return { ...before, runtimeHang: value };
   if (key === "mesh") return { ...before, meshReach: value === "none" ? "none" : "managers" };
   if (key === "unreachable") return { ...before, unreachablePeers: value.split(",").filter(Boolean) };

@@ -8,6 +8,7 @@ import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isAvailable, isDesiredAlive, isLive, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { assertInvariant } from "../invariant.ts";
+import { checkNoMemberStays, checkWithdrawal } from "../members/withdrawal-invariants.ts";
 import type { FaultKind, NodeFaults } from "./node-faults.ts";
 
 /** The real fault without which a condition must not take effect. */
@@ -39,6 +40,7 @@ export class FaultInvariants {
 
   /** Checks that stateless tasks are leaving hung nodes. Call this after the faults have lasted for a minute. */
   checkReaction(state: State): void {
+    checkNoMemberStays(state, this.#faults);
     for (const node of state.nodes()) {
       if (node.status.state !== "ready" || !this.#faults.has(node.id, "hang")) continue;
       for (const task of state.tasksOfNode(node.id).filter((other) => isAvailable(other) && isReplica(other))) {
@@ -76,6 +78,8 @@ export class FaultInvariants {
   }
 
   #checkTask(state: State, task: Task, before: Task | undefined): void {
+    const situation = checkWithdrawal(state, this.#faults, task, before);
+    if (situation !== undefined) this.#reached.add(situation);
     if (before === undefined && task.replaces?.reason === "evacuation") this.#checkEvacuation(state, task);
     // A hung node is the last resort of other tasks, but a move to such a node gains nothing.
     if (

@@ -8,7 +8,9 @@ import type { TaskReport } from "../../../model/task/assignment.ts";
  * node wrongly reports one peer as unreachable and lossy.
  */
 export const faultKinds = ["hang", "isolated", "lossy", "memory", "starts", "mount", "accuses"] as const;
-export type FaultKind = (typeof faultKinds)[number];
+/** The faults that make members leave a node. */
+export const memberFaults = ["full", "frozen", "readonly", "lossy"] as const;
+export type FaultKind = (typeof faultKinds | typeof memberFaults)[number];
 
 const creationErrors: Partial<Record<FaultKind, string>> = {
   starts: "mkdir /var/lib/docker/containers: read-only file system",
@@ -27,6 +29,11 @@ export class NodeFaults {
 
   get isAnyActive(): boolean {
     return this.#current.size > 0;
+  }
+
+  /** Loss on several nodes, or a false report, can be attributed to a healthy node. */
+  get hasEverHadLoss(): boolean {
+    return this.#history.some(({ kind }) => kind === "lossy" || kind === "accuses");
   }
 
   impair(id: NodeId, kind: FaultKind): void {
@@ -85,6 +92,9 @@ export class NodeFaults {
       meshReach: this.has(id, "isolated") ? "none" : "managers",
       unreachablePeers: listPeers("isolated"),
       lossyPeers: listPeers("lossy"),
+      exhaustedDisks: this.has(id, "full") ? ["/data"] : [],
+      hungDisks: this.has(id, "frozen") ? ["/data"] : [],
+      readOnlyDisks: this.has(id, "readonly") ? ["/data"] : [],
       isLowOnMemory: this.has(id, "memory"),
     };
   }

@@ -1,4 +1,5 @@
 import type { Random } from "../../../raft/test/random.ts";
+import { memberFaults } from "../faults/node-faults.ts";
 import { generateStorageOperations } from "../storage/histories.ts";
 
 const hostname = "hostname=pg-{{.Task.Slot}}";
@@ -35,6 +36,24 @@ export function generateMemberOperations(random: Random): readonly string[] {
     ...Array.from({ length: 15 + random.below(25) }, () => random.pick(weighted)?.() ?? "work"),
     ...(random.chance(0.7) ? ["heal"] : []),
   ];
+}
+
+/** Adds broken disks and packet loss to a history, on one node or on all nodes at a time. */
+export function addMemberFaults(random: Random, lines: readonly string[]): readonly string[] {
+  const setupLength = lines.indexOf("work");
+  const nodes = ["m1", ...lines.slice(0, setupLength).flatMap((line) => /^join (.+)/.exec(line)?.[1] ?? [])];
+  const generateEpisode = (): readonly string[] => {
+    const kind = random.pick(memberFaults);
+    const affected = random.chance(0.15) ? nodes : [random.pick(nodes)];
+    const faults = random.chance(0.35)
+      ? nodes.map((name) => `repair ${name}`)
+      : affected.map((name) => `impair ${name} ${kind}`);
+    return [...faults, `wait ${random.pick([700, 11_000, 61_000])}`];
+  };
+  return lines.flatMap((line, index) => [
+    line,
+    ...(index >= setupLength && random.chance(0.2) ? generateEpisode() : []),
+  ]);
 }
 
 /** Turns the sharded service of a storage history into a set of members, which adds moves and backups. */

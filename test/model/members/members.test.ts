@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
+import type { Random } from "../../../raft/test/random.ts";
 import { soakSize } from "../../../raft/test/soak.ts";
 import { runSeed } from "../run.ts";
-import { generateMemberOperations, generateMemberStorageOperations } from "./histories.ts";
+import { addMemberFaults, generateMemberOperations, generateMemberStorageOperations } from "./histories.ts";
 
 /* Like ../model.test.ts, for sets of members whose `ready` and `primary` checks change at random. */
 
@@ -26,4 +27,27 @@ test("keeps a majority and one backend in updates, drains and reboots", { timeou
 test("keeps a majority in volume moves and backups", { timeout }, async () => {
   for (const item of seeds.slice(0, Math.ceil(runs / 3)))
     expect(await runSeed(item, { hasStorage: true, generate: generateMemberStorageOperations })).toBeUndefined();
+});
+
+test("withdraws members from faulty nodes without losing the majority, and brings them back", { timeout }, async () => {
+  const reached = new Set<string>();
+  const generate = (random: Random): readonly string[] => addMemberFaults(random, generateMemberOperations(random));
+  for (const item of seeds) expect(await runSeed(item, { generate, reached })).toBeUndefined();
+  const expected = [
+    ...["disk full", "disk hung", "disk read-only", "packet loss"].map(
+      (cause) => `a member is withdrawn because of ${cause}`,
+    ),
+    "a withdrawn member is fenced",
+    "a member is recalled",
+    "a faulty member returns",
+    "a recovering member returns",
+  ];
+  if (seed === undefined) expect(expected.filter((situation) => !reached.has(situation))).toEqual([]);
+});
+
+test("withdraws members during volume moves and backups", { timeout }, async () => {
+  const generate = (random: Random): readonly string[] =>
+    addMemberFaults(random, generateMemberStorageOperations(random));
+  for (const item of seeds.slice(0, Math.ceil(runs / 3)))
+    expect(await runSeed(item, { hasStorage: true, generate })).toBeUndefined();
 });

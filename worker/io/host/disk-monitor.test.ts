@@ -29,7 +29,7 @@ test("reports that a disk has recovered only when twice the minimum space is fre
     stateDir: "/state",
     engineDirectory: async () => "/engine",
     spaceOf: async (directory) => disk(100 * gibibyte, directory === "/engine" ? free * mebibyte : gibibyte),
-    onChange: (directories) => reports.push(directories),
+    onChange: ({ exhaustedDisks = ["missing"] }) => reports.push(exhaustedDisks),
     log: () => undefined,
   });
   for (free of [200, 100, 200, 100, 300, 200]) await monitor.check();

@@ -1,8 +1,12 @@
 import { getErrorMessage } from "../../../base/error.ts";
 import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
+import { wait } from "../../../base/io/wait.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import type { Log } from "../log.ts";
+import { DiskProbe, type DiskState, openDisk, tickMs } from "./disk-probe.ts";
 import { getDiskSpace, isExhausted } from "./disk-space.ts";
+
+type DiskFields = Pick<NodeDescription, "exhaustedDisks" | "hungDisks" | "readOnlyDisks">;
 
 export interface DiskMonitorOptions {
   /** skeind's state directory. */
@@ -10,8 +14,9 @@ export interface DiskMonitorOptions {
   /** Returns the directory where the engine stores images and containers. */
   readonly engineDirectory: () => Promise<string>;
   readonly spaceOf?: typeof getDiskSpace;
-  /** Called when a disk has become full, or has space again. */
-  readonly onChange: (exhaustedDisks: readonly string[]) => void;
+  readonly diskOf?: typeof openDisk;
+  /** Receives the fields that have changed. */
+  readonly onChange: (fields: DiskFields) => void;
   readonly log: Log;
 }
 
@@ -22,20 +27,22 @@ const periodMs = 3_000;
  */
 const checksPerEngineRequest = 20;
 
-/** Detects disks that have too little space or too few inodes left to start a task. */
+/** Detects disks that hang, are read-only, or have too little space or too few inodes left to start a task. */
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   #engineDirectory: string | undefined;
   #checkCount = 0;
+  readonly #probes = new Map<string, DiskProbe>();
+  #faults: Required<Omit<DiskFields, "exhaustedDisks">> = { hungDisks: [], readOnlyDisks: [] };
   #exhaustedDirectories: readonly string[] = [];
 
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
   }
 
-  /** The field of the node description that lists the disks that are out of space or inodes. */
-  get descriptionFields(): Pick<NodeDescription, "exhaustedDisks"> {
-    return this.#exhaustedDirectories.length > 0 ? { exhaustedDisks: this.#exhaustedDirectories } : {};
+  get descriptionFields(): DiskFields {
+    const fields = { exhaustedDisks: this.#exhaustedDirectories, ...this.#faults };
+    return Object.fromEntries(Object.entries(fields).filter(([, directories]) => directories.length > 0));
   }
 
   get isFull(): boolean {
@@ -44,20 +51,61 @@ export class DiskMonitor {
 
   /** Checks the disks every few seconds until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
+    // A hung disk can block the check of the free space, and the engine.
+    await Promise.all([this.#repeat(() => this.check(), signal), this.#repeat(() => this.probe(signal), signal)]);
+  }
+
+  async #repeat(action: () => Promise<void>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.check();
+      await action();
       await waitCoalesced(periodMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
     }
   }
 
+  /** Writes to each disk, and resolves when every write has ended or hangs. */
+  async probe(signal: AbortSignal, tick = (): Promise<void> => wait(tickMs, signal)): Promise<void> {
+    const { stateDir, diskOf = openDisk } = this.#options;
+    const probes = this.#directories.map((directory) => {
+      const probe =
+        this.#probes.get(directory) ?? new DiskProbe(diskOf(directory), { isOwnDirectory: directory === stateDir });
+      this.#probes.set(directory, probe);
+      return probe;
+    });
+    const pending = new Set(probes);
+    const ended = Promise.all(probes.map((probe) => probe.write().then(() => pending.delete(probe))));
+    while (!signal.aborted && [...pending].some(({ state }) => state !== "hung")) {
+      await Promise.race([ended, tick().catch(() => undefined)]); // The wait rejects only when the signal aborts.
+      for (const probe of pending) probe.tick();
+    }
+    this.#reportFaults();
+  }
+
+  get #directories(): readonly string[] {
+    return [...new Set([this.#engineDirectory ?? this.#options.stateDir, this.#options.stateDir])];
+  }
+
+  #reportFaults(): void {
+    const { onChange, log } = this.#options;
+    const list = (state: DiskState): readonly string[] =>
+      this.#directories.filter((directory) => this.#probes.get(directory)?.state === state);
+    const faults = { hungDisks: list("hung"), readOnlyDisks: list("read-only") };
+    if (JSON.stringify(faults) === JSON.stringify(this.#faults)) return;
+    this.#faults = faults;
+    const [hung, readOnly] = [faults.hungDisks.join(", "), faults.readOnlyDisks.join(", ")];
+    if (hung !== "") log("error", "writes hang: the disk is not responding", { directories: hung });
+    if (readOnly !== "") log("error", "writes fail: the disk is read-only", { directories: readOnly });
+    if (hung + readOnly === "") log("info", "the disks accept writes again", {});
+    onChange(faults);
+  }
+
   async check(): Promise<void> {
-    const { stateDir, engineDirectory, onChange, log } = this.#options;
+    const { engineDirectory, onChange, log } = this.#options;
     if (this.#engineDirectory === undefined || this.#checkCount % checksPerEngineRequest === 0) {
       // While the engine is down, keep using its last known directory.
       this.#engineDirectory = await engineDirectory().catch(() => this.#engineDirectory);
     }
     this.#checkCount += 1;
-    const directories = [...new Set([this.#engineDirectory ?? stateDir, stateDir])];
+    const directories = this.#directories;
     // Concurrent checks wake the process only once.
     const results = await Promise.all(directories.map((directory) => this.#isExhausted(directory)));
     const exhaustedDirectories = directories.filter((_, index) => results[index]);
@@ -66,7 +114,7 @@ export class DiskMonitor {
     if (exhaustedDirectories.length > 0)
       log("error", "disk full: new tasks prefer other nodes", { directories: exhaustedDirectories.join(", ") });
     else log("info", "disk space is available again", {});
-    onChange(exhaustedDirectories);
+    onChange({ exhaustedDisks: exhaustedDirectories });
   }
 
   async #isExhausted(directory: string): Promise<boolean> {

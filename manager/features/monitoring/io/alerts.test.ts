@@ -166,7 +166,7 @@ test("counts the delay of a node condition from its first evidence, and alerts f
   expect(texts()).toEqual([]);
   manager.put("node", { ...lost(), conditions });
   await watch(alerts, 10);
-  expect(texts()).toEqual(["Node w1 is flapping"]);
+  expect(texts()).toEqual(["Tasks on w1 keep becoming unavailable: the node is flapping"]);
 });
 
 describe("an open alert", () => {
