@@ -8,6 +8,7 @@ import { getRequestedService, getServingService, isReplica } from "../../model/r
 import { describeShortage } from "../../model/service/availability.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isLive, isRunning, type Task } from "../../model/task/task.ts";
+import { explainWithdrawal, isWithdrawn } from "../../model/task/withdrawal.ts";
 import { getRejectionReasons, type Requirements, type Tolerance } from "../../scheduler/filter.ts";
 import { Host } from "../../scheduler/host.ts";
 import { findTolerance } from "../../scheduler/last-resort.ts";
@@ -113,6 +114,7 @@ function createNodeEvaluator(
   const waitingSlotsByNode = ignoresVolumes ? new Map<NodeId, number[]>() : getSlotsAwaitingVolumeNode(service, view);
   const unlocatedVolumeReasons = ignoresVolumes ? [] : getVolumeWaitReasons(service, view);
   const pinned = ignoresVolumes ? undefined : findPinnedReplica(view, service);
+  const withdrawals = ignoresVolumes ? [] : waiting.filter(isWithdrawn).map(({ withdrawal }) => withdrawal);
   const holds = isGlobal || waiting.some(({ nodeId }) => nodeId !== undefined) ? [] : listFailoverHolds(view);
   clusterIndex.heldCapacity.set(holds.filter(({ serviceId }) => serviceId !== service.id));
   const isPreassigned = isGlobal || (!ignoresVolumes && waiting.some(({ nodeId }) => nodeId !== undefined));
@@ -130,6 +132,9 @@ function createNodeEvaluator(
       ...rejections,
       ...(isHeld ? ["capacity is reserved for the failover of a service whose node is down"] : []),
       ...unlocatedVolumeReasons,
+      ...withdrawals
+        .filter(({ nodeId }) => nodeId === node.id)
+        .map((each) => explainWithdrawal(each, getHostname(node))),
       ...slotsOnOtherNodes.map(([volumeNodeId, slots]) => describeVolumeNode(slots, view.node(volumeNodeId))),
     ];
     // Mention that this node holds the volume data only if the node cannot run the task for some other reason.

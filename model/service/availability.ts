@@ -5,6 +5,7 @@ import { getHostname } from "../node/description.ts";
 import { isReplica } from "../release/hold.ts";
 import { failsReadyCheck } from "../task/checks.ts";
 import { compareByAge, isAssigned, isAvailable, isDesiredAlive, isLive, isSuccessor, type Task } from "../task/task.ts";
+import { isWithdrawn } from "../task/withdrawal.ts";
 import type { Service } from "./service.ts";
 
 /* Explains why a planned change does not stop the next task. */
@@ -55,6 +56,8 @@ function describeUnavailableTask(view: AvailabilityView, task: Task): string {
   const subject = task.slot === 0 && node ? `the task on ${getHostname(node)}` : `replica ${task.slot}`;
   if (node?.status.state === "down") return `${subject} is on ${getHostname(node)}, which is down`;
   if (!isLive(task)) return `${subject} has stopped`;
+  if (node && isWithdrawn(task))
+    return `${subject} waits for ${getHostname(node)} to recover (${task.withdrawal.cause})`;
   if (!isAssigned(task)) {
     const isDrained = node?.spec.Availability === "drain";
     return isDrained ? `${subject} needs ${getHostname(node)}, which is drained` : `${subject} has no node`;
