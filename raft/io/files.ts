@@ -11,7 +11,6 @@ import {
   rename,
   unlink,
   write,
-  writeSync,
 } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -52,20 +51,13 @@ const fileSystemCalls = {
   mkdir: promisify(mkdir),
 } as const;
 
-/**
- * Writes up to this size are synchronous, because copying a small buffer into the page cache is faster than waking a
- * worker thread. fsync is slow, so it always runs on a worker thread.
- */
-const maxSynchronousWriteBytes = 16 * 1024;
-
 /** The real file system. Files are created with mode 0600. */
 export const realFiles: FileLayer = {
   open: (path, flags) => fileSystemCalls.open(path, flags, 0o600),
   read: async (file, into, position) => (await fileSystemCalls.read(file, into, 0, into.length, position)).bytesRead,
+  // Even a write to the page cache blocks on a hung disk. A synchronous write would then stop the whole process.
   write: async (file, bytes, position) =>
-    bytes.length <= maxSynchronousWriteBytes
-      ? writeSync(file, bytes, 0, bytes.length, position)
-      : (await fileSystemCalls.write(file, bytes, 0, bytes.length, position)).bytesWritten,
+    (await fileSystemCalls.write(file, bytes, 0, bytes.length, position)).bytesWritten,
   size: async (file) => (await fileSystemCalls.stat(file)).size,
   truncate: promisify(ftruncate),
   fdatasync: promisify(fdatasync),
