@@ -82,14 +82,21 @@ export function listNetworkPrivileges(networks: readonly (Network | undefined)[]
   );
 }
 
+const timeZonePaths: ReadonlySet<string> = new Set(["/etc/localtime", "/etc/timezone", "/usr/share/zoneinfo"]);
+
 function listMountPrivileges(
   permissions: Permissions,
-  { Type, Source = "", Target, VolumeOptions }: Mount,
+  { Type, Source = "", Target, ReadOnly, BindOptions, VolumeOptions }: Mount,
   container: ContainerSpec,
 ) {
   if (Type === "tmpfs" || Type === "image") return [];
   if (Type === "bind" && isDockerSocket(Source) && usesReadOnlySocket(container.Labels ?? {})) {
     return permissions.stacks === undefined ? [] : ["a Docker socket, which exposes all stacks"];
+  }
+  if (Type === "bind" && timeZonePaths.has(Source)) {
+    if (ReadOnly !== true) return [`a writable bind mount of ${Source} from the host (a read-only mount is allowed)`];
+    // Shared propagation would let a mount in the container appear on the host.
+    if (!BindOptions?.Propagation?.endsWith("shared")) return [];
   }
   if (Type !== "volume") return [`a bind mount of ${Source} from the host`];
   const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};

@@ -236,3 +236,25 @@ describe("an image that only a deployer has pushed", () => {
     create(admin, compose(tagged, "bind=/srv"));
   });
 });
+
+describe("the host's time zone", () => {
+  function deployMount(mount: object): void {
+    const spec = compose();
+    const Mounts = [{ Type: "bind", Target: "/zone", ReadOnly: true, ...mount }];
+    const ContainerSpec = { ...spec.TaskTemplate.ContainerSpec, Mounts };
+    create(ci, { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } } as ServiceSpec);
+  }
+
+  test.each(["/etc/localtime", "/etc/timezone", "/usr/share/zoneinfo"])("can be read from %s", (Source) => {
+    deployMount({ Source });
+    expect(getService().spec.TaskTemplate.ContainerSpec.Mounts).toMatchObject([{ Source }]);
+  });
+
+  test.each([
+    { Source: "/etc/localtime", ReadOnly: false },
+    { Source: "/usr/share/zoneinfo/../../../etc" },
+    { Source: "/usr/share/zoneinfo", BindOptions: { Propagation: "rshared" } },
+  ])("does not allow the mount %j", (mount) => {
+    expect(() => deployMount(mount)).toThrow(/lacks permission .*bind mount of/);
+  });
+});
