@@ -25,8 +25,7 @@ if [ -e $cgroup/cgroup.controllers ]; then
   done
 fi
 
-unshare --net nft add table inet probe ||
-  fail "the kernel that runs Docker has no nftables support, which Skein requires. Update Docker or the kernel."
+node deploy/try/check-kernel.ts
 
 # Every node has its own network namespace, so the host's choice of iptables backend does not matter. The kernel only has
 # to support one of the backends.

@@ -17,7 +17,7 @@ export async function checkHost(log: Logger, isInSwarm: boolean): Promise<void> 
   throw new SkeinError("UNAVAILABLE", { reason: fatalRequirements.map(({ text }) => text).join("\n") });
 }
 
-async function probeHost(): Promise<readonly UnmetRequirement[]> {
+export async function probeHost(): Promise<readonly UnmetRequirement[]> {
   try {
     return parseProbeOutput(await run(getUnshareCommand("--net", "sh", "-c", probeScript)));
   } catch (error) {
