@@ -38,6 +38,6 @@ export async function uploadPackage(host: Host, { path, build, sha256 }: Package
  * Runs a script as a transient systemd unit, so that a lost connection cannot interrupt dpkg. systemd expands "$" and
  * "%" in arguments, so `args` must not contain user input.
  */
-export async function runJob(host: Host, script: string, args: readonly string[]): Promise<void> {
-  await host.run(scripts.runJob, [randomUUID(), ...args], { stdin: script, isRepeatable: true });
+export async function runJob(host: Host, script: string, args: readonly string[]): Promise<string> {
+  return await host.run(scripts.runJob, [randomUUID(), ...args], { stdin: script, isRepeatable: true });
 }

@@ -76,19 +76,27 @@ export const reboot = command({
   summary: "Drain and reboot nodes, one node at a time",
   about:
     "Drain a node, reboot its host over SSH, and restore its availability when it is ready. The next node is rebooted once all services " +
-    "are back to their previous number of running tasks. A manager is rebooted only while the other managers have a quorum.",
+    "are back to their previous number of running tasks. A manager is rebooted only while the other managers have a quorum. " +
+    "If the command of --run fails, that node stays drained, and no further node is changed.",
   examples: [
     ["skein machine reboot w1", "Reboot one node"],
-    ["skein machine reboot --all", "Reboot all nodes, for example after a kernel update"],
+    ["skein machine reboot --all --run 'apt-get update; apt-get -y upgrade'", "Patch and reboot all nodes"],
   ],
   next: "run 'skein service rebalance SERVICE' to move tasks back to the rebooted nodes",
-  flags: { all: boolFlag("Reboot all nodes"), "allow-quorum-loss": allowQuorumLossFlag, ...maintenanceFlags },
+  flags: {
+    all: boolFlag("Reboot all nodes"),
+    "allow-quorum-loss": allowQuorumLossFlag,
+    run: stringFlag("Shell command to run as root on each drained host, before its reboot"),
+    ...maintenanceFlags,
+  },
   arguments: { min: 0 },
   run: async (context, values, names) => {
+    if (values.run?.trim() === "") throw new CliError("--run is empty: specify a command, or omit the flag", 125);
     if ((values.all === true) === names.length > 0) throw new CliError("specify either nodes or --all", 125);
     await rebootNodes({
       ...createMaintenanceContext(context, values),
       names: values.all === true ? "all" : names,
+      command: values.run,
       allowQuorumLoss: values["allow-quorum-loss"] === true,
     });
     return 0;

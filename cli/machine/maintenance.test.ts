@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { Node } from "../../model/api/responses.ts";
 import { rebootNodes } from "./reboot.ts";
 import { removeNodes } from "./remove.ts";
 import { FakeFleet, interruptAfter, sourceOf } from "./test/fake-fleet.ts";
@@ -227,6 +228,19 @@ describe("reboot", () => {
     expect([fleet.hasLostQuorum, fleet.server("w1").labels]).toEqual([false, { "skein.ssh": "w1" }]);
   });
 
+  test("runs a command on each drained host, and stops at the first host on which it fails", async () => {
+    const fleet = new FakeFleet("m1 w1 w2");
+    const patch = (command: string) =>
+      rebootNodes({ ...fleet.maintenance(), names: ["w1", "w2"], allowQuorumLoss: false, command });
+    await expect(patch("false; echo a")).rejects.toThrow("`skein machine reboot --run 'false; echo a' w1 w2`");
+    expect(fleet.events.splice(0)).toEqual(["drain w1", "run w1"]);
+    await patch(`echo "it's" '$HOME'`);
+    expect(fleet.events.filter((event) => !event.startsWith("drain")).join(", ")).toBe(
+      "run w1, reboot w1, active w1, run w2, reboot w2, active w2",
+    );
+    expect(fleet.output).toContain("w2: | it's $HOME");
+  });
+
   test("reboots a manager without a vote, but the only voter only with --allow-quorum-loss", async () => {
     const fleet = new FakeFleet("m1 m2");
     fleet.server("m2").labels["skein.voter"] = "false";
@@ -352,6 +366,22 @@ describe("rm", () => {
     await expect(remove(fleet, ["w1"])).rejects.toThrow(message);
     expect(fleet.events).toEqual([]);
   });
+
+  test.each([true, false])(
+    "advises to leave only if no other node has the old node's hostname: %s",
+    async (isReused) => {
+      const fleet = new FakeFleet("m1 w1");
+      fleet.server("w1").facts = { nodeId: "new" };
+      const nodes = await fleet.maintenance().api.get<readonly Node[]>("/nodes");
+      const successor = { ...nodes.find(({ ID }) => ID === "w1"), ID: "new" };
+      fleet.respond = (route) =>
+        isReused && route === "GET /nodes" && fleet.events.length > 0 ? [...nodes, successor] : undefined;
+      await remove(fleet, ["w1"], true);
+      expect(fleet.output.at(-1)).toMatch(
+        isReused ? /^w1: removed$/ : /still shows the node ID w1, run `skein swarm leave/,
+      );
+    },
+  );
 
   test("drains, demotes and removes the manager that the current context connects to", async () => {
     const fleet = new FakeFleet("m1 m2 m3");

@@ -1,3 +1,4 @@
+import { escapeLine } from "../../client/text/escape.ts";
 import type { Node } from "../../model/api/responses.ts";
 import { throwIfProblems } from "./checks.ts";
 import { describeHealthProblem, isManager, listNodes, updateNode } from "./cluster.ts";
@@ -10,6 +11,7 @@ import {
   waitForServices,
   waitUntilDrained,
 } from "./drain.ts";
+import { runJob } from "./install.ts";
 import { type Lock, withLock } from "./lock.ts";
 import {
   connectManagers,
@@ -29,6 +31,8 @@ import { waitUntilWithdrawn } from "./withdraw.ts";
 export interface RebootRequest extends MaintenanceContext {
   readonly names: readonly string[] | "all";
   readonly allowQuorumLoss: boolean;
+  /** A shell command that runs as root on each host, between its drain and its reboot. */
+  readonly command?: string | undefined;
 }
 
 /**
@@ -67,7 +71,8 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
 
   // Prefer the manager that will be rebooted last, because each request to a host that is rebooting has to time out.
   const cluster = connectManagers(request, nodes, members.toReversed(), request.api);
-  const command = `skein machine reboot${request.allowQuorumLoss ? " --allow-quorum-loss" : ""}`;
+  const runOption = request.command === undefined ? "" : ` --run ${quote(request.command)}`;
+  const command = `skein machine reboot${request.allowQuorumLoss ? " --allow-quorum-loss" : ""}${runOption}`;
   await withLock(session, cluster, "reboot", async (lock) => {
     for (const [index, member] of members.entries()) {
       const remainingNames = members.slice(index).map(({ name }) => name);
@@ -121,10 +126,20 @@ async function rebootNode(
     // A node that is down cannot report that its tasks have stopped.
     if (node.Status.State === "ready") await waitUntilDrained(request, cluster, node, immovable);
     await waitUntilWithdrawn(request, cluster, node);
-    await waitUntil(session, `a safe moment to reboot ${name}`, timeoutMs, async () =>
-      findRestartQuorumProblem(await listNodes(cluster), node.ID, request.allowQuorumLoss),
-    );
-    await lock.confirm();
+    const waitForSafeMoment = async (): Promise<void> => {
+      await waitUntil(session, `a safe moment to reboot ${name}`, timeoutMs, async () =>
+        findRestartQuorumProblem(await listNodes(cluster), node.ID, request.allowQuorumLoss),
+      );
+      await lock.confirm();
+    };
+    if (request.command !== undefined) {
+      // An update of packages can restart skeind, so the command needs the same quorum as the reboot.
+      await waitForSafeMoment();
+      session.log(`${name}: running the command`);
+      const output = await runJob(host, scripts.beforeUserCommand + quote(request.command), [bootId]);
+      for (const line of output.split(/[\r\n]+/)) if (line !== "") session.log(`${name}: | ${escapeLine(line)}`);
+    }
+    await waitForSafeMoment();
     session.log(`${name}: rebooting`);
     await host.run(scripts.reboot, [bootId], { isRepeatable: true });
     await waitUntil(session, `${name} to boot`, timeoutMs, async () => {
@@ -140,6 +155,10 @@ async function rebootNode(
     Availability: availability,
   }));
   return runningTaskCounts;
+}
+
+function quote(text: string): string {
+  return `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 /**

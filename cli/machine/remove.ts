@@ -116,10 +116,13 @@ async function removeNode(
     // node is no longer a Raft member.
     await createNodeApi(member.host).post("/swarm/leave?force=1");
   }
+  // After a restore or a reinstallation, the host is another node, which may be the only manager.
+  const hasSuccessor = (await listNodes(cluster)).some((other) => other.ID !== node.ID && getNodeName(other) === name);
   await ignoreNotFound(cluster.delete(`/nodes/${node.ID}?force=1&accept=*`));
   request.onRemoved(node);
   const hasLeft = member !== undefined && (member.status !== undefined || member.facts.nodeId === "");
-  session.log(`${name}: removed${hasLeft ? "" : ". Before you reuse the host, run `skein swarm leave --force` on it"}`);
+  const hint = `. If \`skein info\` on its host still shows the node ID ${node.ID}, run \`skein swarm leave --force\` there before you reuse the host`;
+  session.log(`${name}: removed${hasLeft || hasSuccessor ? "" : hint}`);
 }
 
 /** Describes the data that would be lost. The leader's gate would refuse only the last step, after the node has left. */

@@ -267,6 +267,16 @@ const reboot = `
 [ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || exit 0
 systemd-run --quiet --collect /bin/sh -c 'sleep 1; systemctl reboot'`;
 
+/**
+ * The start of a script for `runJob`, to which the user's command is appended. Argument: BOOT_ID. A command that reboots
+ * the host must not run again after the reconnect.
+ */
+const beforeUserCommand = `
+[ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || exit 0
+export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 HOME=/root
+umask 022
+exec sh -ec `;
+
 const readBootId = "cat /proc/sys/kernel/random/boot_id";
 
 /** Argument: USER. Adds the user to the docker group, which owns the API socket. */
@@ -289,6 +299,7 @@ export const scripts = {
   rollBackManager,
   backUp,
   reboot,
+  beforeUserCommand,
   readBootId,
   joinDockerGroup,
 } as const;

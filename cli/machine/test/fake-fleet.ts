@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { ApiError } from "../../../client/api/api.ts";
 import { CliError } from "../../../client/error.ts";
 import type { RollbackPlan } from "../../../model/api/rollback-plan.ts";
@@ -121,6 +122,13 @@ export class FakeFleet {
     if (script === scripts.inspect) return this.#inspect(server);
     if (script === scripts.readBootId) return `${server.bootId}\n`;
     if (script === scripts.probe) return this.#probe(server, args);
+    if (script.startsWith(scripts.beforeUserCommand)) {
+      this.#record(`run ${server.name}`);
+      // The real shell runs the user's command, so that the tests cover its quoting.
+      const { status, stdout } = spawnSync("sh", ["-c", `sh -ec ${script.slice(scripts.beforeUserCommand.length)}`]);
+      if (status !== 0) throw new CliError(`${server.name}: ${stdout}`);
+      return stdout.toString();
+    }
     if (script === scripts.upload) this.#record(`upload ${server.name}`);
     if (script === scripts.backUp) this.#record("backup");
     if (script === scripts.recordPrevious && server.build !== first) server.previous = server.build;

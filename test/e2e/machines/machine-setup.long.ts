@@ -102,11 +102,16 @@ test("finishes a reboot that was interrupted, and does not reboot the host twice
   const image = "$(skein service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}' counter_redis)";
   const placement = "--constraint node.hostname==m3 --update-order start-first --no-resolve-image";
   await lab.sh("m2", `skein service create --quiet --name pinned ${placement} ${image}`);
-  const output = await expectSuccess("reboot m1 m3");
+  const failed = await machine("reboot m1 m3 --run 'echo broken >&2; false'");
+  expect(failed).toMatchObject({ code: 1, stderr: expect.stringMatching(/broken[\s\S]*--run '.*' m3`/) });
+  expect(await listNodes()).toContain("m3 Ready Drain");
+  const output = await expectSuccess(`reboot m3 --run 'echo "$(id -u) 100%" $DEBIAN_FRONTEND | tee -a /patched'`);
+  expect(output).toContain("m3: | 0 100% noninteractive\nm3: rebooting");
+  expect(await lab.sh("m3", "cat /patched")).toBe("0 100% noninteractive");
   expect(await lab.sh("m2", "skein service ls --filter name=pinned --format '{{.Replicas}}'")).toBe("1/1");
   await lab.sh("m2", "skein service rm pinned");
-  expect(output).not.toContain("m1: rebooting");
-  expect(output).toMatch(
+  expect(failed.stdout).not.toMatch(/m1: (rebooting|running)/);
+  expect(failed.stdout + output).toMatch(
     /while m3 reboots, the tasks of service counter_redis cannot move to another node[\s\S]*m3: rebooting/,
   );
   expect(await listNodes()).toBe("m1 Ready Active\nm2 Ready Active\nm3 Ready Active\nw1 Ready Active");
