@@ -145,6 +145,8 @@ export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, s
   // The status that HAProxy logs for a request without a response depends on its version, so use the termination state.
   const hasClientLeft = /^C[CHQ]/.test(terminationState);
   const hasServerFailed = /^[SK]H/.test(terminationState);
+  const taskAddress = task === "-" ? undefined : task;
+  const cause = Number(hasFailed) > 0 ? causes["SD"] : describeFailure(terminationState, taskStatus, taskAddress);
   return {
     routeId,
     time: Math.round(Number(seconds) * 1_000),
@@ -152,8 +154,29 @@ export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, s
     status: hasClientLeft ? -1 : hasServerFailed ? 502 : taskStatus,
     bytes: Number(bytes),
     durationMs: Number(duration),
-    taskAddress: task === "-" ? undefined : task,
+    taskAddress,
     method,
     url: url.join(" "),
+    ...(cause !== undefined && { cause }),
   };
+}
+
+/** The keys are HAProxy's termination states: the side that has ended the request, and the phase of the request. */
+const causes: Readonly<Record<string, string>> = {
+  SC: "the task refused the connection",
+  sC: "the connection to the task timed out",
+  SH: "the task closed the connection without a response",
+  KH: "the task's node failed",
+  sH: "the task did not respond within the route's timeout",
+  PH: "the task sent an invalid HTTP response",
+  SD: "the task closed the connection during its response",
+  sD: "the task's response stalled until the route's timeout",
+};
+
+function describeFailure(state: string, status: number, taskAddress: string | undefined): string | undefined {
+  if (status === 503 && taskAddress === undefined && /^(SC|sQ)$/.test(state)) return "no task is ready";
+  if (state === "--")
+    return status >= 502 && taskAddress !== undefined ? "the application sent this status" : undefined;
+  // A task may close a WebSocket at any time, and the proxy also rejects requests in the state PH.
+  return status === 101 || (state === "PH" && status !== 502) ? undefined : causes[state];
 }

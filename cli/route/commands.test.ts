@@ -57,3 +57,13 @@ test("`route logs --follow` prints each request only once", async () => {
   const outcome = await run("route", "logs", "-f", "-n", "1", "--format={{.URL}}", "web");
   expect(outcome).toMatchObject({ stdout: "shop.test/2\nshop.test/3\n", exitCode: 1 });
 });
+
+test("`route logs` names the task, and the cause of a failure", async () => {
+  const service = sample.service("s1", sample.spec("web"));
+  const fields = { meta: { ...service.meta, createdAt: 0 }, nodeId: "n1", gatewayAddress: "10.200.1.2" };
+  endpoint.manager.put("task", sample.task("2jh9akpal3q5rest", service, fields));
+  respond = () => [{ ...entry(1), status: 502, taskAddress: "10.200.1.2", cause: "closed\u001b" }];
+  expect((await run("route", "logs", "web")).stdout).toMatch(
+    / 502 5B 3ms web\.1\.2jh9akpal3q5@w1 \(closed\P{Cc}*\)\n$/u,
+  );
+});

@@ -3,7 +3,17 @@ import type { AccessLogLine } from "../../model/api/route-responses.ts";
 import { AccessLogCursor } from "./log-cursor.ts";
 
 function entry(NodeID: string, time: number, DurationMs = 0): AccessLogLine {
-  const request = { Route: "", Client: "", Method: "GET", URL: "/", Status: 200, Bytes: 0, Backend: "" };
+  const request = {
+    Route: "",
+    Client: "",
+    Method: "GET",
+    URL: "/",
+    Status: 200,
+    Bytes: 0,
+    Backend: "",
+    Task: "",
+    Cause: "",
+  };
   return { ...request, Time: new Date(time).toISOString(), NodeID, Node: NodeID, DurationMs };
 }
 

@@ -18,7 +18,7 @@ export const logs = command({
   summary: "Fetch the access log of a service's routes",
   about:
     "Fetch a service's recent HTTP requests from all ingress nodes. Each line shows the time, node, client, method, URL, status, " +
-    "size, duration and backend. Each node keeps its newest requests in memory, and query strings are not logged.",
+    "size, duration and task, and the cause of a 502, 503 or 504. Each node keeps its newest requests in memory, and query strings are not logged.",
   examples: [
     ["skein route logs -f --tail 20 web", "Show the last 20 requests and follow new requests"],
     ["skein route logs --since 5m --format '{{.Status}} {{.URL}}' web", "Show requests from the last five minutes"],
@@ -86,7 +86,8 @@ function createPrinter({ terminal }: Context, format: string | undefined): (resp
   };
 }
 
-function formatEntry({ Time, Node, Client, Method, URL, Status, Bytes, DurationMs, Backend }: AccessLogLine): string {
+function formatEntry(entry: AccessLogLine): string {
+  const { Time, Node, Client, Method, URL, Status, Bytes, DurationMs, Backend, Task, Cause } = entry;
   const status = Status < 0 ? "-" : Status;
-  return `${Time} ${Node} ${Client} ${Method} ${URL} ${status} ${Bytes}B ${DurationMs}ms ${Backend || "-"}`;
+  return `${Time} ${Node} ${Client} ${Method} ${URL} ${status} ${Bytes}B ${DurationMs}ms ${Task || Backend || "-"}${Cause ? ` (${Cause})` : ""}`;
 }

@@ -153,6 +153,8 @@ async function runCell(harness, { protocol, request, isReused, failure, path }) 
     const deliveries = statuses.map((logged, index) => `${receivers[index]} ${logged}`).sort();
     const listDeliveries = async () => (await readLog()).map((entry) => `${entry.taskAddress} ${entry.status}`).sort();
     await expect.poll(listDeliveries, { message: path, interval: 5 }).toEqual(deliveries);
+    for (const { status, cause } of await readLog())
+      expect(cause !== undefined, `${path} ${cause}`).toBe(status === 502);
     expect(receivers, path).toHaveLength(statuses.length);
   } finally {
     client.close();

@@ -18,8 +18,9 @@ local function log_failure(txn, slot, status)
   local task = slot and core.backends[backend].servers[slot]:get_addr():match("^[^:]*") or "-"
   local url = txn:get_var("txn.url"):gsub('[]"\\]', "\\%0")
   local time, client = txn:get_var("txn.start") / 1000, txn:get_var("txn.client")
-  local format = "%s %.3f %s %d/--/- 0 %d %s %s %s"
-  txn:Info(format:format(backend, time, client, status, get_duration(txn), task, txn.sf:method(), url))
+  local format = "%s %.3f %s %d/%s/- 0 %d %s %s %s"
+  local state = status == 504 and "sH" or "SH" -- HAProxy's termination states for a timeout and a closed connection.
+  txn:Info(format:format(backend, time, client, status, state, get_duration(txn), task, txn.sf:method(), url))
 end
 
 local function respond(txn)

@@ -145,6 +145,10 @@ export interface AccessLogLine {
   readonly Backend: string;
   /** The ID of the task that had the `Backend` address. Absent if the task has been removed. */
   readonly TaskID?: string;
+  /** That task as `skein service logs` names it, such as "web.1.2jh9akpal3q5@w1", or "". */
+  readonly Task: string;
+  /** Why the request has failed, or "". */
+  readonly Cause: string;
 }
 
 /** The maximum value of the `tail` parameter in an access log request. */

@@ -115,6 +115,8 @@ export interface AccessLogEntry {
   readonly method: string;
   /** The host and path, as the client sent them. The query string is not logged, because it may contain credentials. */
   readonly url: string;
+  /** Why the request has failed, as a phrase for users. */
+  readonly cause?: string;
 }
 
 export function getEndTime({ time, durationMs }: AccessLogEntry): number {

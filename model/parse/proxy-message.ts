@@ -73,6 +73,7 @@ const entry = objectSchema<AccessLogEntry>(
     taskAddress: printableText,
     method: printableText,
     url: printableText,
+    cause: { ...text, read: (value, path) => sanitizeText(text.read(value, path) ?? "") || undefined },
   },
   {
     defaults: {

@@ -1,9 +1,11 @@
 import { asId } from "../../../../base/id.ts";
 import type { AccessLogLine, AccessLogResponse } from "../../../../model/api/route-responses.ts";
+import type { View } from "../../../../model/cluster/view.ts";
 import type { AccessLogEntry, AccessLogRequest } from "../../../../model/http/node-status.ts";
-import { getHostname } from "../../../../model/node/description.ts";
+import { getHostname, getNodeName } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import { accessLogQuery } from "../../../../model/parse/node-queries.ts";
+import type { Task } from "../../../../model/task/task.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { queryIngressNodes } from "./query-nodes.ts";
 
@@ -32,7 +34,10 @@ export async function fetchAccessLog(manager: ManagerBackend, request: AccessLog
     // was made.
     const candidates = entry.taskAddress === undefined ? undefined : tasksByAddress.get(entry.taskAddress);
     const task = candidates?.find(({ meta }) => meta.createdAt <= entry.time);
-    return { ...convertEntry(node, entry, prefix), ...(task !== undefined && { TaskID: task.id }) };
+    return {
+      ...convertEntry(node, entry, prefix),
+      ...(task !== undefined && { TaskID: task.id, Task: nameTask(manager.view(), task) }),
+    };
   });
   return { Entries, Warnings: warnings };
 }
@@ -51,5 +56,12 @@ function convertEntry(node: Node, entry: AccessLogEntry, routeIdPrefix: string):
     Bytes: entry.bytes,
     DurationMs: Math.max(0, entry.durationMs),
     Backend: entry.taskAddress ?? "",
+    Task: "",
+    Cause: entry.cause ?? "",
   };
+}
+
+function nameTask(view: View, { id, serviceName, slot, nodeId }: Task): string {
+  const name = `${serviceName}.${slot}.${id.slice(0, 12)}`;
+  return nodeId === undefined ? name : `${name}@${getNodeName(view, nodeId)}`;
 }
