@@ -108,7 +108,7 @@ function toWaitState({ Outcome }: Rollout, { timeout }: ServiceWaitOptions): Rol
   return Outcome === "crash-loop" && timeout !== undefined ? "starting" : Outcome;
 }
 
-/** Warns once about tasks that use a cached image because their pull failed. `--quiet` does not hide these warnings. */
+/** Prints each warning of the replicas once, such as a failed pull. `--quiet` does not hide these warnings. */
 export function printTaskWarnings({ terminal }: ClientContext, views: readonly Rollout[]): void {
   const replicas = views.flatMap(({ Replicas }) => Replicas).filter(({ Warning }) => Warning !== undefined);
   for (const [warning, affected] of Map.groupBy(replicas, ({ Warning }) => Warning)) {

@@ -70,7 +70,7 @@ export interface ReplicaStatus {
   readonly ErrorID?: string;
   /** Set only if the image pull is slow. */
   readonly PullProgress?: string;
-  /** Set if the newest task uses a cached image because its pull failed. */
+  /** Set if the newest task uses a cached image because its pull failed, or if the service ignores its stop signal. */
   readonly Warning?: string;
   /** Set if the replica is not running, and its last task has exited on its own. */
   readonly Crash?: Crash;

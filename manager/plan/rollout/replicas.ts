@@ -4,6 +4,7 @@ import type { ReplicaStatus } from "../../../model/api/rollout-responses.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
+import { describeIgnoredSignal } from "../../../model/task/ignored-signal.ts";
 import { exitedOnItsOwn, hasFailed, isLive, isTerminal, mayBeRunning, type Task } from "../../../model/task/task.ts";
 import { evaluateSlot, type Health } from "./health.ts";
 
@@ -26,13 +27,23 @@ export function describeReplicas(
   tasks: readonly Task[],
   context: RolloutContext,
 ): readonly Replica[] {
+  const Warning = describeIgnoredSignal(
+    context.view.tasksOfService(service.id),
+    service.spec.TaskTemplate.ContainerSpec,
+  );
   const replicas = [...Map.groupBy(tasks, (task) => getReplicaName(service, task, context.view))].flatMap(
     ([name, all]) => {
       const [health, newest] = [evaluateSlot(service, all), all.at(-1)];
       if (newest === undefined || (health === undefined && !hasFailed(newest))) return [];
       const isDone =
         health?.kind === "running" && (!isJob(service.spec) || all.some(({ status }) => status.state === "complete"));
-      const status = { Name: name, ...describeNewestTask(newest, context), IsDone: isDone, ...findError(all, context) };
+      const status = {
+        Name: name,
+        ...(Warning !== undefined && { Warning }),
+        ...describeNewestTask(newest, context),
+        IsDone: isDone,
+        ...findError(all, context),
+      };
       return [{ status: isDone ? status : { ...status, ...findCrash(all, context) }, health, newest }];
     },
   );
