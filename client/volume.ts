@@ -27,7 +27,8 @@ export function formatCopyStatus(copy: VolumeCopy): string {
   const { Availability, Content, Tasks } = copy;
   const kind = copy.State;
   const { status } = states[kind];
-  if (status !== undefined) return status;
+  // The hostname of a removed node may belong to another node now.
+  if (status !== undefined) return Availability === "removed" ? `${status}, node removed` : status;
   if (Availability !== "available") return unavailableStatuses[Availability];
   if (kind === "unconfirmed") return kind;
   if (Tasks.length > 0 || Content === "mounted") return "in use";

@@ -234,7 +234,9 @@ test("reports all necessary edits at once, and moves the reader of a data direct
 
 test("suggests creating a missing path on a single node", async () => {
   mount("./db:/db");
-  expect((await tryDeploy()).stderr).toContain(`create ${directory}/db on the node`);
+  const { stderr: advice } = await tryDeploy();
+  expect(advice).toContain(`create ${directory}/db on the node`);
+  expect(advice).toMatch(/skein volume import.*To keep files that are on the node, write their path there/s);
 });
 
 test("does not replace a writable bind mount that was deployed from another directory", async () => {

@@ -31,10 +31,10 @@ export function formatFixes(fixes: readonly Fix[], volume: Volume, compose: Comp
   const name = suggestVolumeName(volume, compose);
   const mode = isReadOnly === true ? ":ro" : "";
   const texts: Readonly<Record<Fix, string>> = {
-    volume: `To store data, write "${name}:${target}${mode}" and add "${name}:" to the top-level volumes (the volume starts empty)`,
+    volume: `To store data, write "${name}:${target}${mode}" and add "${name}:" to the top-level volumes (the volume starts empty: fill it with "skein volume import")`,
     "read-only": `To upload it read-only, write "${localSource}:${target}:ro"`,
     "node path": isSingleNode
-      ? `To keep the bind mount, create ${source} on the node`
+      ? `To keep files that are on the node, write their path there: "/absolute/path:${target}${mode}". To start without them, create ${source} on the node`
       : `To use a path that exists on the nodes, write "/absolute/path:${target}${mode}"`,
     image: "To ship it with the service, copy it into the image, and remove the mount",
     "parent volume": "To store data, mount a named volume on a directory",

@@ -118,6 +118,15 @@ export function omitStoppingTasksOnDownNodes(view: View, tasks: Iterable<Task>):
   return [...tasks].filter((task) => task.status.state !== "running" || isDesiredAlive(task) || !isOnDownNode(task));
 }
 
+/** After a restore, a task counts as interrupted until its node has reported, because that node may no longer exist. */
+export function listCountedTasks(view: View, { id }: Service): readonly Task[] {
+  return omitStoppingTasksOnDownNodes(view, view.tasksOfService(id)).map((task) =>
+    task.nodeId !== undefined && view.volumeReport(task.nodeId)?.isFromBackup === true
+      ? { ...task, status: { ...task.status, isInterrupted: true } }
+      : task,
+  );
+}
+
 /** Counts tasks for `docker service ls`. For a job, only the current iteration is counted. */
 export function countTasks(service: Service, tasks: Iterable<Task>): answer.TaskCounts {
   const mode = getMode(service.spec.Mode);

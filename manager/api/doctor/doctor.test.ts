@@ -176,3 +176,12 @@ test("warns about a node whose HAProxy is too old for the retry rules", async ()
     stdout: expect.stringMatching(/warning: a: runs HAProxy 2\.4.*install HAProxy 2\.6 or later/),
   });
 });
+
+test("warns about a nearly full disk", async () => {
+  addNode("a");
+  const node = sample.node("a", "a");
+  endpoint.manager.put("node", { ...node, description: { ...node.description, fullDisks: ["/var/lib/docker"] } });
+  expect((await doctor()).stdout).toMatch(
+    /warning: a: has a nearly full disk, which holds \/var\/lib\/docker.*skein top/,
+  );
+});

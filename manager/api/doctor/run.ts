@@ -103,9 +103,14 @@ class DoctorRun {
     }
     const fullDisk = getConditions(node).find(({ kind }) => kind === "disk-full");
     if (fullDisk !== undefined) {
-      const fix = "free disk space on the node (see `docker system df`); it recovers automatically";
+      const fix = "free disk space on the node (see `skein top`); it recovers automatically";
       this.report.add("node", [node], { cause: `was not tested: ${formatCondition(node, fullDisk)}`, fix });
       return false;
+    }
+    const nearlyFull = node.description?.fullDisks ?? [];
+    if (nearlyFull.length > 0) {
+      const cause = `has a nearly full disk, which holds ${nearlyFull.join(" and ")}`;
+      this.report.add("node", [node], { cause, fix: "free disk space on the node (see `skein top`)", isWarning: true });
     }
     for (const { cause, fix } of getDisabledControllers(node))
       this.report.add("node", [node], { cause, fix, isWarning: true });

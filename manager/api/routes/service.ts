@@ -17,7 +17,7 @@ import { respondCreated } from "../command-route.ts";
 import { adjustSpec } from "../convert/adjust-spec.ts";
 import { convertWarnings } from "../convert/meta.ts";
 import { convertRuns } from "../convert/runs.ts";
-import { convertService, omitStoppingTasksOnDownNodes, type ServiceOptions } from "../convert/service.ts";
+import { convertService, listCountedTasks, type ServiceOptions } from "../convert/service.ts";
 import { convertStatus } from "../convert/task.ts";
 import { type Filters, hasLabels, matchesAny, readFilters } from "../filters.ts";
 import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
@@ -51,10 +51,7 @@ async function listServices(manager: ReadBackend, { query, minor }: Call): Promi
       })
     : undefined;
   return jsonList(services, (service) => ({
-    ...inspectService(
-      service,
-      withStatus ? { tasks: omitStoppingTasksOnDownNodes(view, view.tasksOfService(service.id)) } : {},
-    ),
+    ...inspectService(service, withStatus ? { tasks: listCountedTasks(view, service) } : {}),
     ...(rollouts && { RolloutStatus: rollouts.get(service.id) }),
   }));
 }

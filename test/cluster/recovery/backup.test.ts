@@ -132,6 +132,22 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
   );
 });
 
+test("counts no task of a lost node as running after a restore", async () => {
+  const first = await firstManager();
+  const countRunning = async (node: TestNode) =>
+    (await node.request("GET", "/services?status=true")).body[0].ServiceStatus.RunningTasks;
+  await first.request("POST", "/services/create", {
+    Name: "web",
+    TaskTemplate: { ContainerSpec: { Image: "busybox" } },
+  });
+  await until("the task to run", async () => (await countRunning(first)) === 1);
+  await backUp(first);
+  await first.stop();
+  const rebuilt = await cluster.start("r1");
+  await run(rebuilt, "swarm", "restore", "--key-file", "key", "--availability", "pause", "swarm.age");
+  expect(await countRunning(rebuilt)).toBe(0);
+});
+
 test("copies the labels of the previous node with the same hostname to the restored manager", async () => {
   const first = await firstManager();
   const previousId = first.node.state().nodeId ?? "";
