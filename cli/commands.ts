@@ -237,6 +237,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Export a node's copy of a volume as a tar archive",
         async () => (await import("./volume/export.ts")).exportVolume,
       ),
+      import: entry(
+        "Import a directory or a tar archive into a volume",
+        async () => (await import("./volume/import.ts")).importVolume,
+      ),
       forget: entry("Abandon a node's copy of a volume", async () => (await import("./volume/select-copy.ts")).forget),
       revert: entry(
         "Return to the data from before a restore or failover",
@@ -406,7 +410,9 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
       start: entry("Move a Docker Swarm to Skein", async () => (await import("./takeover/commands.ts")).start),
     },
   },
-  top: entry("Display the resource usage of tasks", async () => (await import("./top.ts")).top),
+  exec: entry("Run a command in a running task of a service", async () => (await import("./exec/command.ts")).exec),
+  logs: entry("Fetch the logs of a service, task or stack", async () => (await import("./logs.ts")).logs),
+  top: entry("Display the resource usage of tasks and disks", async () => (await import("./top.ts")).top),
   dashboard: entry("Open the web dashboard in a browser", async () => (await import("./dashboard.ts")).dashboard),
   info: entry("Display information about this node", async () => (await import("./system/info.ts")).info),
   completion: entry(

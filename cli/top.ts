@@ -10,6 +10,7 @@ import type { Service, Task } from "../model/api/responses.ts";
 import type { TaskUsageSummary } from "../model/usage/usage.ts";
 import { type Context, command } from "./command.ts";
 import { boolFlag } from "./flag.ts";
+import { fetchDiskListing } from "./node/disks.ts";
 import { getTaskName, resolveNames } from "./task-list.ts";
 import { formatFlag, formatList, type Listing, printList } from "./template/list.ts";
 
@@ -20,10 +21,11 @@ const refreshIntervalMs = 2_000;
 
 export const top = command({
   usage: "top [OPTIONS] [SERVICE...]",
-  summary: "Display the resource usage of tasks",
+  summary: "Display the resource usage of tasks and disks",
   about:
     "Display the CPU, memory, network and disk usage of running tasks on all nodes, sorted by CPU usage. " +
-    "100% CPU is one core. Network and disk values are per second. In a terminal, the display refreshes until you press Ctrl-C.",
+    "100% CPU is one core. Network and disk values are per second. Without services and --format, a second table shows each node's free disk space, " +
+    "and how much space volumes, images, logs and writable layers use. In a terminal, the display refreshes until you press Ctrl-C.",
   examples: [
     ["skein top", "Show the busiest tasks in the cluster"],
     ["skein top --no-stream web", "Show the usage of one service and exit"],
@@ -36,20 +38,31 @@ export const top = command({
   arguments: { min: 0 },
   run: async (context, values, names) => {
     const { terminal, signal } = context;
+    const hasDisks = names.length === 0 && values.format === undefined;
+    const fetchListings = async (): Promise<readonly [Listing, Listing | undefined]> => {
+      const [usage, disks] = await Promise.all([fetchUsage(context, names), hasDisks && fetchDiskListing(context.api)]);
+      return [buildUsageListing(usage), disks && disks.rows.length > 0 ? disks : undefined];
+    };
     if (!terminal.isInteractive || values["no-stream"] === true || values.format !== undefined) {
-      printList(terminal, buildUsageListing(await fetchUsage(context, names)), values);
+      const [tasks, disks] = await fetchListings();
+      printList(terminal, tasks, values);
+      if (disks !== undefined) terminal.print(`\n${formatList(disks, {})}`);
       return 0;
     }
     const redraw = createRedrawer(terminal);
     for (;;) {
-      const lines = formatList(buildUsageListing(await fetchUsage(context, names)), {})
-        .trimEnd()
-        .split("\n");
-      redraw(lines.slice(0, terminal.height - 1).map((line) => truncate(line, terminal.width - 1)));
+      const [tasks, disks] = await fetchListings();
+      const diskLines = disks === undefined ? [] : ["", ...toLines(disks)].slice(0, terminal.height / 3);
+      const lines = [...toLines(tasks).slice(0, terminal.height - 1 - diskLines.length), ...diskLines];
+      redraw(lines.map((line) => truncate(line, terminal.width - 1)));
       await delay(refreshIntervalMs, undefined, { signal });
     }
   },
 });
+
+function toLines(listing: Listing): readonly string[] {
+  return formatList(listing, {}).trimEnd().split("\n");
+}
 
 interface TaskUsageRow {
   readonly id: string;

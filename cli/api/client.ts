@@ -21,8 +21,8 @@ import type { Tls } from "./tls.ts";
 const maxApiVersion = "1.50";
 
 interface SendOptions extends PostOptions {
-  /** A raw request body, sent instead of JSON. Uploads are never retried. */
-  readonly upload?: Readable;
+  /** A raw request body, sent instead of JSON. Uploads are never retried. A function lets the caller send it again. */
+  readonly upload?: Readable | (() => Readable);
   /**
    * The error from an earlier attempt that the daemon may already have applied. If the daemon does not support
    * idempotency keys, resending the request is unsafe, so the client reports this error instead.
@@ -269,7 +269,7 @@ function sendRequest(endpoint: Endpoint, method: string, path: string, options: 
       else void toConnectionError(endpoint, error).then(reject);
     });
     if (options.upload === undefined) clientRequest.end(body);
-    else sendUpload(options.upload, clientRequest, reject);
+    else sendUpload(typeof options.upload === "function" ? options.upload() : options.upload, clientRequest, reject);
   });
 }
 

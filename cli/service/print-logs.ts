@@ -26,7 +26,7 @@ export const logFlags = {
   until: stringFlag('Show logs before a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "42m")'),
 };
 
-type LogValues = FlagValues<typeof logFlags>;
+export type LogValues = FlagValues<typeof logFlags>;
 
 export interface LogSource {
   /** The path of the log route. */

@@ -1,7 +1,7 @@
 import { ApiError } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
-import { command } from "../command.ts";
-import { logFlags, printLogs } from "../service/print-logs.ts";
+import { type Context, command } from "../command.ts";
+import { type LogValues, logFlags, printLogs } from "../service/print-logs.ts";
 
 export const logs = command({
   usage: "stack logs [OPTIONS] STACK [SERVICE...]",
@@ -16,14 +16,20 @@ export const logs = command({
   next: "run 'skein stack ps STACK' to list the stack's tasks",
   flags: logFlags,
   arguments: { min: 1 },
-  run: async (context, values, [stack = "", ...services]) => {
-    const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/logs`;
-    try {
-      await printLogs(context, values, { path, filter: { services: services.join(",") }, isTty: false, slots: 0 });
-    } catch (error) {
-      if (!(error instanceof ApiError) || error.status !== 404 || values.all === true) throw error;
-      throw new CliError(`${error.message}\nTo read the logs of a removed stack or service, add --all.`);
-    }
-    return 0;
-  },
+  run: printStackLogs,
 });
+
+export async function printStackLogs(
+  context: Context,
+  values: LogValues,
+  [stack = "", ...services]: readonly string[],
+): Promise<number> {
+  const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/logs`;
+  try {
+    await printLogs(context, values, { path, filter: { services: services.join(",") }, isTty: false, slots: 0 });
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 404 || values.all === true) throw error;
+    throw new CliError(`${error.message}\nTo read the logs of a removed stack or service, add --all.`);
+  }
+  return 0;
+}

@@ -140,7 +140,7 @@ function reserveVolumes(draft: Draft, { id, source, volumes, from, to, startedAt
 }
 
 /** Creates the record for a volume that the node has not reported yet. */
-function createCopy(draft: Draft, node: Node, name: string, now: Instant): Volume {
+export function createCopy(draft: Draft, node: Node, name: string, now: Instant): Volume {
   const storeId = draft.volumeReport(node.id)?.storeId;
   return {
     id: volumeId(node.id, name),

@@ -3,11 +3,11 @@ import type { Volume } from "../cluster/volume.ts";
 import { getReservation } from "../volume/copy-state.ts";
 import { fromVolumeName } from "../volume/path-name.ts";
 
-/** A move or a restore receives its data in a staging volume. Only a restore's volume shows the `original` name. */
+/** A move, a restore or an import receives its data in a staging volume. A move's volume lacks the `original` name. */
 export function parseStagingName(
   name: string,
 ): { readonly operationId: string; readonly original?: string } | undefined {
-  const [, original, runId] = /^(.+)\.restore-([0-9a-z]+)$/.exec(name) ?? [];
+  const [, original, runId] = /^(.+)\.(?:restore|import)-([0-9a-z]+)$/.exec(name) ?? [];
   const operationId = runId ?? /^skein-move-([0-9a-z]+)-[0-9a-f]{12}$/.exec(name)?.[1];
   return operationId === undefined
     ? undefined

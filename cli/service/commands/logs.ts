@@ -1,8 +1,8 @@
 import { type Api, ApiError } from "../../../client/api/api.ts";
 import { CliError } from "../../../client/error.ts";
 import type { Service, Task } from "../../../model/api/responses.ts";
-import { command } from "../../command.ts";
-import { type LogSource, logFlags, printLogs } from "../print-logs.ts";
+import { type Context, command } from "../../command.ts";
+import { type LogSource, type LogValues, logFlags, printLogs } from "../print-logs.ts";
 
 export const logs = command({
   usage: "service logs [OPTIONS] SERVICE|TASK",
@@ -17,30 +17,36 @@ export const logs = command({
   next: "run 'skein service ps NAME' to list the service's tasks",
   flags: logFlags,
   arguments: { min: 1, max: 1 },
-  run: async (context, values, [target = ""]) => {
-    const name = encodeURIComponent(target);
-    const source = await findLogSource(context.api, name);
-    if (source === undefined && values.all !== true)
-      throw new CliError(`no such task or service: ${target}\nTo read the logs of a removed service, add --all.`);
-    if (source !== undefined && values.all !== true && values.grep.length === 0) {
-      if (source.isTty && values.raw !== true) throw new CliError("tty service logs only supported with --raw");
-      await printLogs(context, values, source);
-      return 0;
-    }
-    // Only the nodes' archives show whether an unknown name was a service or a task.
-    let rejection: ApiError | undefined;
-    for (const path of source === undefined ? [`/services/${name}/logs`, `/tasks/${name}/logs`] : [source.path]) {
-      try {
-        await printLogs(context, values, { path: `/skein/v1${path}`, isTty: false, slots: source?.slots ?? 0 });
-        return 0;
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        if (!isNotFound(error)) rejection ??= error;
-      }
-    }
-    throw rejection ?? new CliError(`no such task or service, and no node has its logs: ${target}`);
-  },
+  run: printServiceLogs,
 });
+
+export async function printServiceLogs(
+  context: Context,
+  values: LogValues,
+  [target = ""]: readonly string[],
+): Promise<number> {
+  const name = encodeURIComponent(target);
+  const source = await findLogSource(context.api, name);
+  if (source === undefined && values.all !== true)
+    throw new CliError(`no such task or service: ${target}\nTo read the logs of a removed service, add --all.`);
+  if (source !== undefined && values.all !== true && values.grep.length === 0) {
+    if (source.isTty && values.raw !== true) throw new CliError("tty service logs only supported with --raw");
+    await printLogs(context, values, source);
+    return 0;
+  }
+  // Only the nodes' archives show whether an unknown name was a service or a task.
+  let rejection: ApiError | undefined;
+  for (const path of source === undefined ? [`/services/${name}/logs`, `/tasks/${name}/logs`] : [source.path]) {
+    try {
+      await printLogs(context, values, { path: `/skein/v1${path}`, isTty: false, slots: source?.slots ?? 0 });
+      return 0;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (!isNotFound(error)) rejection ??= error;
+    }
+  }
+  throw rejection ?? new CliError(`no such task or service, and no node has its logs: ${target}`);
+}
 
 async function findLogSource(api: Api, name: string): Promise<LogSource | undefined> {
   try {

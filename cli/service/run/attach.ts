@@ -28,7 +28,7 @@ export async function attach(context: Context, id: string, options: AttachOption
   }
 }
 
-function exitAfterWriteError(error: NodeJS.ErrnoException): never {
+export function exitAfterWriteError(error: NodeJS.ErrnoException): never {
   if (error.code === "EPIPE") process.exit(141); // The exit code of a process that SIGPIPE has killed.
   process.stderr.write(`failed to write the output: ${error.message}\n`);
   process.exit(125);

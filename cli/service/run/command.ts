@@ -6,7 +6,7 @@ import { type Context, command } from "../../command.ts";
 import { boolFlag, stringFlag, stringListFlag, uintFlag } from "../../flag.ts";
 
 /** As in `docker run`, this code distinguishes a failure of the CLI or the cluster from a failure of the command. */
-const failureExitCode = 125;
+export const failureExitCode = 125;
 
 export const run = command({
   usage: "service run [OPTIONS] SERVICE [COMMAND] [ARG...]",
@@ -85,7 +85,7 @@ async function cancel({ api, terminal }: Context, ids: readonly string[]): Promi
 }
 
 /** As in `docker run`, a name without a value takes the value from the client's environment, if it is set there. */
-function resolveVariable({ environment }: Context, entry: string): readonly string[] {
+export function resolveVariable({ environment }: Context, entry: string): readonly string[] {
   if (entry.includes("=")) return [entry];
   return environment[entry] === undefined ? [] : [`${entry}=${environment[entry]}`];
 }

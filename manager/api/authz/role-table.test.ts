@@ -24,7 +24,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /images/json      GET /images/{}/json
     GET /volumes          GET /volumes/{}
     GET /plugins          GET /plugins/{}/json
-    GET /skein/v1/usage/nodes     GET /skein/v1/usage/tasks        GET /skein/v1/metrics
+    GET /skein/v1/usage/disks  GET /skein/v1/usage/nodes     GET /skein/v1/usage/tasks        GET /skein/v1/metrics
     GET /skein/v1/nodes/{}/usage  GET /skein/v1/services/{}/usage  GET /skein/v1/tasks/{}/usage
     GET /skein/v1/volumes GET /skein/v1/volumes/{}
     GET /skein/v1/ingress/ca
@@ -98,7 +98,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/prune   POST /skein/v1/services/{}/prune
     POST /skein/v1/backups/targets/{}/backup
     POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget  DELETE /skein/v1/volumes/{}
-    POST /skein/v1/nodes/{}/remove/preview  GET /skein/v1/volumes/{}/export
+    POST /skein/v1/nodes/{}/remove/preview  GET /skein/v1/volumes/{}/export  POST /skein/v1/volumes/{}/import
     DELETE /skein/v1/standby-copies/{}
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,
 };

@@ -1,12 +1,13 @@
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { layerContentType } from "../../../model/image/api.ts";
+import { volumeArchiveContentType } from "../../../model/volume/import-protocol.ts";
 import type { Call } from "../call.ts";
 
 /** Request bodies of this type may have any size, so routes receive them as a stream. */
 export const backupContentType = "application/vnd.skein.backup";
 
-const uploadTypes = [backupContentType, layerContentType];
+const uploadTypes = [backupContentType, layerContentType, volumeArchiveContentType];
 
 export function isUpload({ headers }: FastifyRequest): boolean {
   return uploadTypes.includes(headers["content-type"] ?? "");

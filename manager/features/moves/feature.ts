@@ -6,6 +6,14 @@ import { findKeptCopyProblems } from "./problems.ts";
 export const moves: Feature = {
   loadManager: () => import("./manager.ts"),
   createRoutes: serviceMoveRoutes,
+  createLocalRoutes: () => [
+    {
+      method: "POST",
+      path: "/skein/v1/volumes/:id/import",
+      role: "admin",
+      handle: async (context, call) => (await import("./api/import-route.ts")).handleImport(context, call),
+    },
+  ],
   explain: (view, service) => {
     const Warnings = findKeptCopyProblems(view, service).map(({ title, cause }) => `${title}: ${cause}`);
     return Warnings.length === 0 ? {} : { Warnings };

@@ -72,6 +72,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/secrets/:id": ({ secret }) => [`/secrets/${secret}`],
   // This route has no example request, because resource usage would change between the leader's response and the
   // follower's response.
+  "/skein/v1/usage/disks": () => [],
   "/skein/v1/usage/nodes": () => [],
   "/skein/v1/usage/tasks": () => [],
   "/skein/v1/nodes/:id/usage": () => [],
@@ -142,6 +143,7 @@ const leaderOnly = [
   "/skein/v1/tasks/:id/health",
   "/skein/v1/tasks/:id/logs",
   "/skein/v1/tasks/:id/usage",
+  "/skein/v1/usage/disks",
   "/skein/v1/usage/nodes",
   "/skein/v1/usage/tasks",
   "/skein/v1/volumes",

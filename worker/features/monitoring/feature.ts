@@ -1,5 +1,7 @@
+import { diskUsageQuery } from "../../../model/usage/disk.ts";
 import type { FeatureHost, WorkerFeature } from "../../io/feature.ts";
 import { MemoryMonitor } from "../../io/host/memory-monitor.ts";
+import { DiskMeter } from "./disk-meter.ts";
 import { UsageRecorder } from "./recorder.ts";
 import { listRunningTasks } from "./sampler.ts";
 
@@ -16,9 +18,10 @@ export function createMonitoringFeature(host: FeatureHost): WorkerFeature {
     engineDirectory: async () => (await engine.info()).directory,
   });
   const memory = new MemoryMonitor(host.processes);
+  const disk = new DiskMeter(host);
   let recording: Promise<void> | undefined;
   return {
-    topics: recorder.topics,
+    topics: { ...recorder.topics, ...diskUsageQuery.handle(() => disk.read()) },
     describe: (description) => ({ ...description, ...recorder.descriptionFields, ...memory.check() }),
     onSynced() {
       recording ??= recorder.run().catch(host.onFatal);

@@ -4,6 +4,7 @@ import type { Topics } from "../../../model/node/query.ts";
 import { moveProgressQuery } from "../../../model/parse/node-queries.ts";
 import { volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import { volumeRevertQuery } from "../../../model/parse/volume-revert.ts";
+import { type ImportRequest, importChannel } from "../../../model/volume/import-protocol.ts";
 import {
   type DataRequest,
   exportChannel,
@@ -16,6 +17,7 @@ import type { FeatureHost } from "../../io/feature.ts";
 import type { ChannelHandlers } from "../../io/session/channels.ts";
 import { createCloseSignal, serveOperations } from "../../io/session/operation-channel.ts";
 import { exportVolume } from "./export-volume.ts";
+import { importVolume } from "./import-volume.ts";
 import { createMoveQueries } from "./queries.ts";
 import { removeVolume } from "./remove-volume.ts";
 import { revertVolumes } from "./revert-volumes.ts";
@@ -44,6 +46,16 @@ export class VolumeMoveHandler {
       const name = String(body);
       this.#rejectRestoring([name]);
       await exportVolume(this.#options.engine, name, stream, AbortSignal.any([signal, createCloseSignal(stream)]));
+    },
+    [importChannel]: async ({ body, isFromManager }, stream, signal) => {
+      if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only a manager may import a volume" });
+      const request = body as ImportRequest; // The cast is safe because a manager serialized the same type.
+      this.#rejectRestoring([request.name]);
+      const closeSignal = AbortSignal.any([signal, createCloseSignal(stream)]);
+      const result = await this.#queue.run(`import ${request.name}`, closeSignal, () =>
+        importVolume(this.#options, request, stream, closeSignal),
+      );
+      stream.write(JSON.stringify(result));
     },
     [moveDataChannel]: ({ body }, stream, signal) => {
       // The leader has validated `moveId` and `name`. The other fields need no validation, because they are only

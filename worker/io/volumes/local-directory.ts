@@ -66,6 +66,13 @@ export async function requireLocalVolume(
   return { ...volume, metadataDirectory, directory: (await realpath(directory)) as VolumeDirectory };
 }
 
+/** Returns a directory that an admin has named as the source of an import. */
+export async function requireHostDirectory(path: string): Promise<VolumeDirectory> {
+  if ((await stat(path).catch(() => undefined))?.isDirectory() !== true)
+    throw new SkeinError("PRECONDITION", { reason: `${path} is not a directory on the node` });
+  return (await realpath(path)) as VolumeDirectory;
+}
+
 /** Version 0.4 moved a volume's files away after it had created an empty replacement, and could crash in between. */
 export async function finishMovingFiles(directory: string): Promise<void> {
   if (!isAbsolute(directory) || (await lstat(directory).catch(() => undefined)) !== undefined) return;

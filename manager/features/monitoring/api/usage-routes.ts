@@ -1,7 +1,11 @@
+import { omit } from "../../../../base/collections.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import { asId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { getHostname } from "../../../../model/node/description.ts";
+import type { Node } from "../../../../model/node/node.ts";
 import { getEnforcedMemoryLimit } from "../../../../model/service/unsupported-limits.ts";
+import { diskUsageQuery, type NodeDiskUsage } from "../../../../model/usage/disk.ts";
 import type { NodeUsageSummary, TaskUsageSummary } from "../../../../model/usage/usage.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
@@ -18,6 +22,7 @@ export function usageRoutes(): readonly ClusterRoute[] {
   return [
     { method: "GET", path: "/skein/v1/usage/nodes", role: "view", handle: listNodes },
     { method: "GET", path: "/skein/v1/usage/tasks", role: "view", handle: listTasks },
+    { method: "GET", path: "/skein/v1/usage/disks", role: "view", handle: listDisks },
     chartRoute("nodes", (view, key) => ({ node: findNode(view, key).id })),
     chartRoute("services", (view, key) => ({ service: findService(view, key).id })),
     chartRoute("tasks", (view, key) => {
@@ -44,6 +49,20 @@ function chartRoute(noun: string, find: (view: View, key: string) => UsageSubjec
 async function listNodes(manager: ManagerBackend): Promise<ApiResponse> {
   const machines = [...(await manager.getComponent(createUsageCollector).machines())];
   return jsonList(machines, ([id, { usage, diskSize }]): NodeUsageSummary => ({ id, ...usage, diskSize }));
+}
+
+/** A node waits at most five seconds for its measurement. */
+const diskTimeoutMs = 8_000;
+
+async function listDisks(manager: ManagerBackend, { caller, signal }: Call): Promise<ApiResponse> {
+  const timeout = AbortSignal.any([signal, AbortSignal.timeout(diskTimeoutMs)]);
+  const describe = async (node: Node): Promise<NodeDiskUsage> => {
+    const disk = await diskUsageQuery.send(manager.queryClientOf(node.id), null, timeout).catch(() => undefined);
+    // The largest item may belong to another stack than the caller's.
+    const contents = caller.stacks !== undefined && disk?.contents && { contents: omit(disk.contents, ["largest"]) };
+    return { id: node.id, hostname: getHostname(node), ...(disk && { disk: { ...disk, ...contents } }) };
+  };
+  return json(200, await Promise.all([...manager.view().nodes()].map(describe)));
 }
 
 /** Lists the usage of running tasks, optionally limited to the comma-separated `services` parameter. */

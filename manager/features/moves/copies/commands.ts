@@ -21,6 +21,8 @@ import { createDraft, type Draft } from "../../../store/draft.ts";
 import { describeNewerStandby, describeStandbyOf } from "../../../volume/recovery.ts";
 import { requireRemovableCopy } from "../../../volume/removal.ts";
 import { handleExport, handlePreview, handleRemoval, handleRevert, respondWithEffects } from "../api/copy-routes.ts";
+import { handleImportCheck, parseImportTarget } from "../api/import-route.ts";
+import { checkImport, type ImportTarget, recordImport } from "./import.ts";
 import { authorizeRevert, noteRevertedVolume, planRevert, type RevertVolume } from "./revert.ts";
 
 /* Removes the copies that moves and recoveries leave behind, and previews a user's decision about a copy. */
@@ -39,6 +41,8 @@ export type CopyChange =
 
 type CopyCommand =
   | { readonly kind: "exportVolume"; readonly name: string; readonly nodeId: NodeId }
+  | (ImportTarget & { readonly kind: "checkVolumeImport" })
+  | (ImportTarget & { readonly kind: "importVolume" })
   | RemoveVolume
   | RevertVolume
   | { readonly kind: "previewCopyChange"; readonly change: CopyChange };
@@ -48,6 +52,8 @@ declare module "../../../../model/cluster/command.ts" {
     readonly copies: CopyCommand;
   }
 }
+
+const importStep = { method: "POST", role: "admin", isInternal: true, isRepeatable: true } as const;
 
 export const copyCommands: CommandTable<CopyCommand> = {
   removeVolume: {
@@ -64,6 +70,20 @@ export const copyCommands: CommandTable<CopyCommand> = {
     access: "admin",
     audit: { table: "volume", action: "volume export", getDetails: describeTargetNode, isReadOnly: true },
     apply: (_, { name, nodeId }) => ({ id: volumeId(nodeId, name), warnings: [] }),
+  },
+  checkVolumeImport: {
+    routes: [{ ...importStep, path: "/skein/v1/volumes/:id/import/check", handle: handleImportCheck }],
+    access: "admin",
+    audit: "none",
+    apply: checkImport,
+  },
+  importVolume: {
+    routes: [
+      { ...importStep, path: "/skein/v1/volumes/:id/import/record", parse: parseImportTarget, respond: respondOk },
+    ],
+    access: "admin",
+    audit: { table: "volume", action: "volume import", getDetails: describeTargetNode, isReadOnly: true },
+    apply: recordImport,
   },
   revertVolume: {
     routes: [

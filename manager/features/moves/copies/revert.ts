@@ -1,3 +1,4 @@
+import type { Instant } from "../../../../base/clock.ts";
 import { precondition, type SkeinError } from "../../../../base/error.ts";
 import type { NodeId } from "../../../../base/id.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
@@ -75,9 +76,14 @@ function findRevertProblem(view: View, kept: Volume, name: string): string | und
   const copy = view.volume(volumeId(nodeId, name));
   if (copy === undefined || !servesTasks(copy) || isDetached(view, copy))
     return `${hostname} does not have the current copy of volume ${name}: first move the service there, or select that node with "skein volume use"`;
-  const findUsers = createUserLookup(view);
-  const [mounter] = findUsers(kept);
+  const [mounter] = createUserLookup(view)(kept);
   if (mounter !== undefined) return `service ${mounter.spec.Name} mounts volume ${kept.name}: remove that mount first`;
+  return findUseProblem(view, copy);
+}
+
+/** Explains why the copy's files cannot be replaced now, without a switch. */
+export function findUseProblem(view: View, copy: Volume): string | undefined {
+  const findUsers = createUserLookup(view);
   for (const service of findUsers(copy)) {
     const blocker = findBlocker(view, service, { kind: "restore" });
     if (blocker !== undefined) return describeConflict(blocker);
@@ -90,14 +96,22 @@ function findRevertProblem(view: View, kept: Volume, name: string): string | und
   ]);
   return names.size === 0
     ? undefined
-    : `volume ${name} is in use: first run "skein service stop ${[...names].join(" ")}"`;
+    : `volume ${copy.name} is in use: first run "skein service stop ${[...names].join(" ")}"`;
 }
 
 /** Records a revert that the node has completed. */
 export function noteRevertedVolume(draft: Draft, { name, nodeId }: RevertVolume, { now }: Context): CommandResult {
   const original = getRestoredVolume(name) ?? name;
-  for (const standby of [...draft.standbys()])
-    if (standby.from === nodeId && standby.volumes.includes(original))
-      applyStandbyEvent(draft, standby, { kind: "restore" }, now);
+  outdateStandbyCopies(draft, { name: original, nodeId }, now);
   return { id: volumeId(nodeId, original), warnings: [] };
+}
+
+export function outdateStandbyCopies(
+  draft: Draft,
+  { name, nodeId }: Pick<Volume, "name" | "nodeId">,
+  now: Instant,
+): void {
+  for (const standby of [...draft.standbys()])
+    if (standby.from === nodeId && standby.volumes.includes(name))
+      applyStandbyEvent(draft, standby, { kind: "restore" }, now);
 }

@@ -6,7 +6,7 @@ export const commandLines: readonly string[] = `
   version, completion bash, info, doctor, top --no-stream, system dial-stdio
   node ls, node ps $NODE, node logs $NODE, node inspect self, node inspect --pretty self, node outage self
   service ls, service ps --no-trunc shop_db, service inspect shop_db job, service inspect --pretty shop_db job
-  service explain shop_db, service history shop_db, service logs shop_db, service runs job
+  service explain shop_db, service history shop_db, service logs shop_db, logs shop, exec absent true, service runs job
   stack ls, stack ps --no-trunc shop, stack services shop, stack history shop, stack export shop, stack logs shop
   stack deploy --dry-run --resolve-image never shop
   secret ls, secret inspect shop_key, secret inspect --pretty shop_key
@@ -31,7 +31,7 @@ export const commandLines: readonly string[] = `
   backup target add --allow-local --skip-check spare $DIR/spare, backup target update --skip-check local, backup target ls
   backup run --detach shop_db, backup ls shop_db, backup export shop_db, backup runs, backup verify --detach shop_db, backup prune --detach shop_db
   backup restore --detach --yes shop_db, backup cancel none, backup password --key-file key stacks/shop, backup target rm spare
-  volume export --node $NODE shop_data, volume use --node $NODE shop_data, volume revert --node $NODE shop_data, volume forget --node $NODE shop_data
+  volume export --node $NODE shop_data, volume import --node $NODE --host-path /nonexistent shop_data, volume use --node $NODE shop_data, volume revert --node $NODE shop_data, volume forget --node $NODE shop_data
   node update --label-add zone=a $NODE, node promote $NODE, node demote $NODE, node failover $NODE, node rm $NODE
   swarm update --task-history-limit 9, swarm backup cluster.backup, swarm restore --key-file key cluster.backup, swarm resume
   swarm init, swarm join --token none $MANAGER, swarm reconnect, swarm failover, swarm unlock, swarm leave

@@ -15,8 +15,8 @@ const nextSteps = { save: "fill", fill: "clean", clean: undefined, unfill: "unsa
 const undoSteps: Partial<Record<InstallStep, InstallStep>> = { save: "unsave", fill: "unfill" };
 
 /**
- * The only code that replaces the files of a volume. A move, a failover, a restore and a revert each fill a staging
- * directory, and then call `install`. Either all volumes get the new files, or all keep their old files. No task can
+ * The only code that replaces the files of a volume. Each operation, such as a move or a restore, fills a staging
+ * directory, and then calls `install`. Either all volumes get the new files, or all keep their old files. No task can
  * mount the volumes in between, and the journal lets the next process continue after a crash.
  */
 export class VolumeInstaller {
