@@ -1,7 +1,7 @@
 import { ignoreNotFound } from "../client/api/api.ts";
 import { encodeFilters } from "../client/api/filters.ts";
+import { namespaceLabel } from "../client/compose/convert/stack-plan.ts";
 import type { Service } from "../model/api/responses.ts";
-import { stackLabel } from "../model/labels/affinity.ts";
 import { type Context, command } from "./command.ts";
 import { printServiceLogs } from "./service/commands/logs.ts";
 import { logFlags } from "./service/print-logs.ts";
@@ -30,6 +30,6 @@ async function isStack({ api }: Context, name: string): Promise<boolean> {
   // The API also finds a service by the start of its ID, which must not hide a stack.
   const service = await ignoreNotFound(api.get<Service>(`/services/${encodeURIComponent(name)}`));
   if (service?.Spec.Name === name) return false;
-  const filters = encodeFilters([], { label: [`${stackLabel}=${name}`] });
+  const filters = encodeFilters([], { label: [`${namespaceLabel}=${name}`] });
   return (await api.get<readonly Service[]>("/services", { filters })).length > 0;
 }

@@ -6,7 +6,7 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
-import { type ImportResult, volumeArchiveContentType } from "../../model/volume/import-protocol.ts";
+import type { ImportResult } from "../../model/volume/import-protocol.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
 import { stringFlag } from "../flag.ts";
@@ -37,11 +37,15 @@ export const importVolume = command({
       throw createUsageError("skein: specify either --host-path or local files", usage, 1);
     const done = new AbortController();
     const archive = hostPath === undefined && {
-      headers: { "content-type": volumeArchiveContentType },
+      headers: { "content-type": "application/vnd.skein.volume" },
       upload: selectArchive(context, source ?? "-", done.signal),
     };
     const { PreviousVolume } = await context.api
-      .post<ImportResult>(`${getVolumePath(name)}/import`, { query: { node, hostPath }, ...archive })
+      .post<ImportResult>(`${getVolumePath(name)}/import`, {
+        query: { node, hostPath },
+        signal: context.signal,
+        ...archive,
+      })
       .finally(() => done.abort());
     context.terminal.printLine(escapeLine(`Imported the files into volume ${name} on ${node}.`));
     if (PreviousVolume !== undefined)

@@ -25,7 +25,7 @@ if [ -e $cgroup/cgroup.controllers ]; then
   done
 fi
 
-node deploy/try/check-kernel.ts
+node node/host/check-trial.ts
 
 # Every node has its own network namespace, so the host's choice of iptables backend does not matter. The kernel only has
 # to support one of the backends.

@@ -1,19 +1,12 @@
 import type { Feature } from "../feature.ts";
-import { serviceMoveRoutes } from "./api/routes.ts";
+import { localMoveRoutes, serviceMoveRoutes } from "./api/routes.ts";
 import { findKeptCopyProblems } from "./problems.ts";
 
 /** Moves a replica and its volumes to another node. */
 export const moves: Feature = {
   loadManager: () => import("./manager.ts"),
   createRoutes: serviceMoveRoutes,
-  createLocalRoutes: () => [
-    {
-      method: "POST",
-      path: "/skein/v1/volumes/:id/import",
-      role: "admin",
-      handle: async (context, call) => (await import("./api/import-route.ts")).handleImport(context, call),
-    },
-  ],
+  createLocalRoutes: localMoveRoutes,
   explain: (view, service) => {
     const Warnings = findKeptCopyProblems(view, service).map(({ title, cause }) => `${title}: ${cause}`);
     return Warnings.length === 0 ? {} : { Warnings };

@@ -8,17 +8,18 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
 import { volumeArchiveContentType } from "../../../model/volume/import-protocol.ts";
+import { DiskBudget } from "../../../worker/io/volumes/disk-budget.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";
 import { VolumeCluster } from "../harness/volume-cluster.ts";
 
 const world = new VolumeCluster();
 const local = (name: string): string => join(world.cluster.directory, name);
-const cli = (line: string) =>
+const cli = (line: string, PATH = process.env["PATH"] ?? "") =>
   skein(line.split(" "), {
     host: `unix://${world.node("m1").socket}`,
     directory: world.cluster.directory,
-    environment: { PATH: process.env["PATH"] ?? "" },
+    environment: { PATH },
   });
 const failure = (message: string) => ({ exitCode: 1, stderr: expect.stringContaining(message) });
 const listVolumes = (node: string, name: string) =>
@@ -109,6 +110,24 @@ describe.runIf(hasMountNamespaces && process.getuid?.() === 0)("skein volume imp
     expect(await cli("volume import db_data --node w1 bad.tar --yes")).toMatchObject(failure(message));
     expect(readdirSync(world.path("w1", "db_data"))).toEqual(["base"]);
     expect(listVolumes("w1", "db_data.import")).toEqual([]);
+  });
+
+  test("changes nothing if tar has skipped a local file, although the archive has an end", async () => {
+    mkdirSync(local("bin"));
+    const script = `#!/bin/sh\n/bin/cat ${local("data.tar")}; echo "tar: ./base: Permission denied" >&2; exit 2\n`;
+    writeFileSync(local("bin/tar"), script, { mode: 0o755 });
+    expect(await cli("volume import db_data --node w1 data --yes", local("bin"))).toMatchObject(failure("denied"));
+    await until("the cleanup", async () => listVolumes("w1", "db_data.import").length === 0);
+    expect(readdirSync(world.path("w1", "db_data"))).toEqual(["base"]);
+  });
+
+  test("stops an upload that would fill the disk", async () => {
+    const { upload } = await startUpload("db_data");
+    vi.spyOn(DiskBudget.prototype, "check").mockRejectedValueOnce(new Error("not enough disk space"));
+    await until("the cleanup", async () => listVolumes("w1", "db_data.import").length === 0);
+    const [response] = await once(upload.end(Buffer.alloc(2 ** 20)), "response");
+    expect(await text(response)).toContain("not enough disk space");
+    expect(readdirSync(world.path("w1", "db_data"))).toEqual(["base"]);
   });
 
   test("writes no file through a link in the archive", async () => {

@@ -66,22 +66,32 @@ test("reads the logs of a service and of a stack", async () => {
 test("turns a host path into a volume, and imports that volume's export", async () => {
   const path = `${lab.host("client").stateDirectory}/data`;
   const stat = "stat -c '%u:%g %a' /data /data/rows; cat /data/rows";
-  await run(`mkdir -m 700 data; echo one >data/rows; chmod 640 data/rows; chown -R 999:70 data
-    skein service create ${placement} --name old --init --mount type=bind,src=${path},dst=/data busybox sleep 1000`);
-  const command = `skein volume import rows --node w1 --host-path ${path}`;
+  const deploy = (source: string): string => {
+    const db = { image: "busybox", init: true, command: "sleep 1000", volumes: [`${source}:/data`] };
+    const services = { db: { ...db, deploy: { placement: { constraints: ["node.role==worker"] } } } };
+    const file = JSON.stringify({ services, volumes: { rows: {} } });
+    return `echo '${file}' | skein stack deploy --resolve-image never -c - crm`;
+  };
+  await run(`mkdir -m 700 data; echo one >data/rows; chmod 640 data/rows; chown -R 999:70 data; ${deploy(path)}`);
+  const command = `skein volume import crm_rows --node w1 --host-path ${path}`;
   expect((await sh(command)).stderr).toContain("stop its service first");
-  await run(`skein service stop old; ${command}
-    skein service create --quiet --name db --init --mount src=rows,dst=/data busybox sleep 1000`);
-  expect(await run(`skein exec db sh -c "${stat}"`)).toBe("999:70 700\n999:70 640\none\n");
-  await run(`skein service stop db; skein volume export rows --node w1 >rows.tar; skein service start db
-    skein exec db sh -c 'echo two >/data/rows'; skein service stop db`);
-  expect((await sh("skein volume import rows --node w1 <rows.tar")).stderr).toContain("nothing was changed");
-  expect((await sh("head -c 512 rows.tar | skein volume import rows --node w1 --yes")).stderr).toContain("incomplete");
+  await run(`skein service stop crm_db; ${command}; ${deploy("rows")} --yes`);
+  expect(await run(`skein exec crm_db sh -c "${stat}"`)).toBe("999:70 700\n999:70 640\none\n");
+  await run(`skein service stop crm_db; skein volume export crm_rows --node w1 >rows.tar; skein service start crm_db
+    skein exec crm_db sh -c 'echo two >/data/rows'; skein service stop crm_db`);
+  expect((await sh("skein volume import crm_rows --node w1 <rows.tar")).stderr).toContain("nothing was changed");
+  expect((await sh("head -c 512 rows.tar | skein volume import crm_rows --node w1 --yes")).stderr).toContain(
+    "incomplete",
+  );
   const [, revert] =
-    /'(skein volume revert .*)'/.exec(await run("skein volume import rows --node w1 -y <rows.tar")) ?? [];
-  expect(await run(`skein service start db >&2; skein exec db sh -c "${stat}"`)).toBe("999:70 700\n999:70 640\none\n");
+    /'(skein volume revert .*)'/.exec(await run("skein volume import crm_rows --node w1 -y <rows.tar")) ?? [];
+  expect(await run(`skein service start crm_db >&2; skein exec crm_db sh -c "${stat}"`)).toBe(
+    "999:70 700\n999:70 640\none\n",
+  );
   expect(
-    await run(`{ skein service stop db; ${revert}; skein service start db; } >&2; skein exec db cat /data/rows`),
+    await run(
+      `{ skein service stop crm_db; ${revert}; skein service start crm_db; } >&2; skein exec crm_db cat /data/rows`,
+    ),
   ).toBe("two\n");
   await run("skein volume import copy --node m1 data");
   expect(await run("skein volume ls")).not.toContain(".import-");
@@ -89,7 +99,7 @@ test("turns a host path into a volume, and imports that volume's export", async 
 
 test("shows the use of each node's disk", async () => {
   await run(`skein exec shop_web sh -c 'head -c 3000000 /dev/zero >/big; yes $(seq 200) | head -c 1000000 >/proc/1/fd/1'
-    skein exec db sh -c 'head -c 2000000 /dev/zero >/data/big'`);
+    skein exec crm_db sh -c 'head -c 2000000 /dev/zero >/data/big'`);
   const row =
     /^w1 +\d+% +[\d.]+[MGT]iB +1\.9\d*MiB +[\d.]+[KM]iB +1\.\d+MiB +2\.8\d*MiB +layer of shop_web\.1\.\w{12} \(2\.8/m;
   await expect.poll(() => run("skein top"), { timeout: 60_000, interval: 2_000 }).toMatch(row);

@@ -1,4 +1,4 @@
-import { diskUsageQuery } from "../../../model/usage/disk.ts";
+import { diskUsageQuery } from "../../../model/parse/disk-usage.ts";
 import type { FeatureHost, WorkerFeature } from "../../io/feature.ts";
 import { MemoryMonitor } from "../../io/host/memory-monitor.ts";
 import { DiskMeter } from "./disk-meter.ts";

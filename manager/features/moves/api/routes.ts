@@ -9,6 +9,7 @@ import { getClusterView } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "../../../api/convert/meta.ts";
+import type { LocalRoute } from "../../../api/local-route.ts";
 import { findNode, findService } from "../../../api/rows.ts";
 import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../../../volume/slot-data.ts";
 import { findNodeProblem, type QueryNode } from "../io/node-checks.ts";
@@ -112,4 +113,11 @@ async function requestProgress(
     ...(deltaMs > 0 && { ExpectedCopyMs: deltaMs }),
     ...(deltaMs > 0 && fullPassMs >= deltaMs + 1_000 && { FullCopyMs: fullPassMs }),
   };
+}
+
+export function localMoveRoutes(): readonly LocalRoute[] {
+  // Every node lists this route, but only managers need its code.
+  const handle: LocalRoute["handle"] = async (context, call) =>
+    (await import("./import-route.ts")).handleImport(context, call);
+  return [{ method: "POST", path: "/skein/v1/volumes/:id/import", role: "admin", handle }];
 }

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { hasNetworkNamespaces, hasProgram } from "../../test/runner/host.ts";
 
 const check = (PATH = process.env["PATH"]) =>
-  spawnSync(process.execPath, [`${import.meta.dirname}/check-kernel.ts`], { env: { PATH }, encoding: "utf8" });
+  spawnSync(process.execPath, [`${import.meta.dirname}/check-trial.ts`], { env: { PATH }, encoding: "utf8" });
 
 test.runIf(hasNetworkNamespaces && hasProgram("nft"))("names a missing kernel option, and advises a VM", () => {
   expect(check()).toMatchObject({ status: 0, stderr: "" });

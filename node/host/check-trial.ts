@@ -1,6 +1,7 @@
-import { probeHost } from "../../node/host/check.ts";
+import { probeHost } from "./check.ts";
 
-// Runs skeind's own check before the lab starts. Otherwise, each node would fail later, with advice for a real server.
+// deploy/try/entrypoint.sh runs this check before the lab starts. Otherwise, each node would fail later, with advice for
+// a real server.
 
 const missing = (await probeHost()).filter(({ isFatal }) => isFatal);
 if (missing.length > 0) {
