@@ -21,6 +21,7 @@ test.each([
   ["the user has applied the fix", [stopped(1, 137)], { Init: true }],
   ["the user has shortened the grace period", [stopped(1, 137, short)], short],
   ["the stop signal is SIGKILL", [stopped(1, 137, { StopSignal: "SIGKILL" })], { StopSignal: "SIGKILL" }],
+  ["the task's node was down", [{ ...stopped(1, 137), away: 1 }], {}],
   ["the task was killed while it should run", [stopped(1, 137, {}, "failed")], {}],
 ])("reports nothing if %s", (_, tasks, spec) => {
   expect(describeIgnoredSignal(tasks, spec)).toBeUndefined();

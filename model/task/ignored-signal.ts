@@ -15,7 +15,8 @@ export function describeIgnoredSignal(tasks: Iterable<Task>, current: ContainerS
   let last: Task | undefined;
   for (const task of tasks) {
     const { state, exitCode, timestamp } = task.status;
-    const hasStopped = state === "shutdown" && exitCode !== undefined && !isCommand(task);
+    // A task on a node that was down may have been killed together with its engine.
+    const hasStopped = state === "shutdown" && exitCode !== undefined && !isCommand(task) && task.away === undefined;
     if (hasStopped && timestamp >= (last?.status.timestamp ?? 0)) last = task;
   }
   if (last?.status.exitCode !== killedExitCode || !isSame(getSettings(last.spec.ContainerSpec), getSettings(current)))
