@@ -46,7 +46,7 @@ const secretPattern = new RegExp(`opal|${btoa("opal-s")}`);
 const valuePattern = new RegExp(`jade|${btoa("jade-c")}`);
 /** The application prints every value. A request with `mask=1` is for lines that are quoted elsewhere. */
 const logPattern =
-  /^(?:service|stack) logs |^\/\w+\/[^/]+\/logs$|^GET \S*\/(?:service|task|stack)s\/\w+\/logs(?!.*mask=1)/;
+  /^(?:service |stack )?logs |^\/\w+\/[^/]+\/logs$|^GET \S*\/(?:service|task|stack)s\/\w+\/logs(?!.*mask=1)/;
 
 /** A cluster with a stack that fails and prints its private values. Records all that one role receives from the API. */
 export class PlantedCluster {
