@@ -223,3 +223,18 @@ test("starts a replica on its rejoined host while another replica still waits fo
   ];
   expect(await findViolation(lines, { fullReconcileMaxTasks: 0, rehearse: true, hasStorage: true })).toBe(undefined);
 });
+
+test("starts the successor of a container that its node restarted before a second reboot", async () => {
+  const checks = "skein.ready.tcp=1 skein.primary.tcp=2";
+  const history = [
+    "join w1",
+    "network back",
+    `create a replicas=3 max=1 hostname=pg-{{.Task.Slot}} volume=pg-{{.Task.Slot}}:/data network=back port=80:80 ${checks}`,
+    "create b replicas=2 network=back skein.ready.tcp=1 order=start-first",
+    "work",
+    "busy 642411",
+    "reboot w1",
+    "reboot w1",
+  ];
+  expect(await findViolation(history, { fullReconcileMaxTasks: 0 })).toBe(undefined);
+});

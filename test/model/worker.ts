@@ -224,7 +224,10 @@ export class Worker {
 
   #waitsForRestarted(item: TaskItem): boolean {
     return this.#assignedTasks().some(
-      (other) => this.#restarts.has(other.id) && !this.#exited.has(other.id) && mustWaitForRestarted(item, other),
+      (other) =>
+        this.#restarts.has(other.id) &&
+        isAlive(this.#containers.get(other.id) ?? "shutdown") &&
+        mustWaitForRestarted(item, other),
     );
   }
 
