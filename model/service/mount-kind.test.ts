@@ -29,6 +29,7 @@ it.each([
   ["/srv/nginx.conf:/etc/nginx/nginx.conf", "host-provided"],
   ["/srv/conf:/etc/nginx/conf.d/", "host-provided"],
   ["/srv/init:/docker-entrypoint-initdb.d", "host-provided"],
+  ["/srv/init.sql:/docker-entrypoint-initdb.d/init.sql", "host-provided"],
   ["/srv/app/logs:/var/log/nginx", "host-provided"],
   ["/srv/cache:/app/.cache", "host-provided"],
   ["/run/php:/run/php", "host-provided"],

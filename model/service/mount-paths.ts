@@ -5,7 +5,7 @@ const hostInterfaces =
 
 /** JSON files and the other directories in /etc are left out, because applications keep certificates and state there. */
 const configuration =
-  /\.(conf|cnf|cfg|ini|toml|ya?ml|pem|crt)$|\/(Caddyfile|conf\.d|sites-(available|enabled))$|^\/docker-entrypoint[^/]*$|^\/etc\/(nginx|apache2|httpd|haproxy|caddy|prometheus|ssl\/certs)$/;
+  /\.(conf|cnf|cfg|ini|toml|ya?ml|pem|crt)$|\/(Caddyfile|conf\.d|sites-(available|enabled))$|^\/docker-entrypoint|^\/etc\/(nginx|apache2|httpd|haproxy|caddy|prometheus|ssl\/certs)$/;
 
 /** Whether the name of a directory in the path shows that an application can do without the files. */
 export function isScratchPath(path: string): boolean {
