@@ -61,6 +61,23 @@ describe.runIf(hasMountNamespaces)("restore", () => {
     await node.close();
   });
 
+  test("restores files that have another device number than their directory, but not a nested mount", async () => {
+    const [lower, upper] = [`${node.directory}/lower`, `${node.directory}/upper`];
+    for (const path of [lower, upper]) mountDisk(path, 1);
+    for (const name of ["files", "work"]) mkdirSync(`${upper}/${name}`);
+    const options = `xino=off,lowerdir=${lower},upperdir=${upper}/files,workdir=${upper}/work`;
+    execFileSync("mount", ["-t", "overlay", "-o", options, "overlay", node.path("data")]);
+    mountPoints.unshift(node.path("data"));
+    writeFileSync(node.path("data", "rows"), "good");
+    mountDisk(node.path("data", "share"), 1);
+    writeFileSync(`${node.path("data", "share")}/film`, "large");
+    expect(statSync(node.path("data", "rows")).dev).not.toBe(statSync(node.path("data")).dev);
+    const job = await backUp();
+    execFileSync("umount", mountPoints.splice(0, 1));
+    expect((await node.run(job)).error).toBeUndefined();
+    expect([read("staging"), readdirSync(node.path("staging", "share"))]).toEqual(["good", []]);
+  });
+
   test("writes nothing if the files do not fit", async () => {
     writeFileSync(node.path("data", "rows"), Buffer.alloc(9 * mib, 1));
     const job = await backUp();

@@ -123,12 +123,9 @@ export class Repository {
    */
   async backUpVolume({ directory, tags, parent, tolerates, onProgress, signal }: VolumeBackup): Promise<BackupResult> {
     const startedAt = this.#options.clock.now();
-    const args = [
-      "--one-file-system",
-      parent === undefined ? "--force" : `--parent=${parent}`,
-      "--",
-      basename(directory),
-    ];
+    // restic's mount namespace already hides the mounts inside the volume. --one-file-system compares device numbers, so
+    // it would also skip all files on overlayfs, and btrfs subvolumes, without an error.
+    const args = [parent === undefined ? "--force" : `--parent=${parent}`, "--", basename(directory)];
     return await this.#backUp({ args, volume: directory, signal }, tags, onProgress, async (errors) => {
       if (tolerates !== "deleted") return tolerates === "all";
       for (const error of errors) if (!(await isDeletedFileError(error, dirname(directory), startedAt))) return false;
