@@ -2,6 +2,7 @@ import { pipeline } from "node:stream/promises";
 import { readChunks } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { command } from "../command.ts";
+import { boolFlag } from "../flag.ts";
 import { backupFlags } from "./run.ts";
 
 const { backup, slot, target } = backupFlags;
@@ -18,11 +19,24 @@ export const exportBackup = command({
     ["skein backup export --backup k3v9 shop_web /uploads/logo.png > logo.png", "Get one file from an older backup"],
   ],
   next: "skein backup ls SERVICE",
-  flags: { backup, slot, target },
+  flags: {
+    backup,
+    "one-volume": boolFlag("Export a directory without the other volumes that are mounted inside it"),
+    slot,
+    target,
+  },
   arguments: { min: 1, max: 2 },
   run: async ({ api, terminal, signal }, values, [service = "", path]) => {
     if (terminal.isInteractive) throw new CliError("cannot write a backup to a terminal: redirect standard output");
-    const query = { service, path, backup: values.backup, slot: values.slot?.toString(), target: values.target };
+    const oneVolume = values["one-volume"]?.toString();
+    const query = {
+      service,
+      path,
+      oneVolume,
+      backup: values.backup,
+      slot: values.slot?.toString(),
+      target: values.target,
+    };
     const content = await api.stream("/skein/v1/backups/export", query, signal);
     await pipeline(readChunks(content), process.stdout, { end: false });
     return 0;

@@ -12,7 +12,8 @@ const toBackup = (...parts: readonly Omit<BackupPart, "snapshot">[]): StoredBack
 const backup = toBackup({ volume: "site", path: "/www" }, { volume: "media", path: "/www/my_media" });
 
 test.each([
-  ["/www", "site", ""],
+  ["/www/my", "site", "my"],
+  ["/www/my media", "media", ""],
   ["/www/my media/a b.png", "media", "a b.png"],
   ["/www//my media/../index.html", "site", "index.html"],
   ["/themes/dark/", "site", "content/themes/dark"],
@@ -32,6 +33,11 @@ test.each([undefined, "/www/../etc/passwd", "/wwwroot"])(
     expect(() => selectPart(backup, path, [])).toThrow("contains /www, /www/my_media");
   },
 );
+
+test("exports a directory that contains another volume only if the caller accepts that it is missing", () => {
+  expect(() => selectPart(backup, "/www/", [])).toThrow("would lack the volumes at /www/my_media");
+  expect(selectPart(backup, "/www/", [], true)).toMatchObject({ part: { volume: "site" }, path: "" });
+});
 
 test("selects a dump only without a path", () => {
   expect(selectPart(toBackup({}), undefined, [])).toEqual({ part: { snapshot } });

@@ -13,9 +13,11 @@ import {
 import type { RepositoryAccess } from "../../../../model/backup/target.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Mount } from "../../../../model/service/spec.ts";
+import { isWithin } from "../../../../model/volume/data-mount.ts";
 import type { ComponentPort, ManagerBackend } from "../../../api/backend.ts";
 import type { ApiResponse, Call } from "../../../api/call.ts";
 import { findByIdOrName } from "../../../api/find.ts";
+import { parseLenientBoolean } from "../../../api/http/query.ts";
 import { getRepositoryAccess } from "../io/repository.ts";
 import { type BackupListing, listHolders } from "./find-backups.ts";
 import { findManagerNode, findTarget, submitWithTimeout } from "./repositories.ts";
@@ -38,7 +40,7 @@ export async function handleExport(manager: ManagerBackend, call: Call): Promise
   const { id: backupId, service = key } = backup;
   const row = manager.view().serviceByName(service);
   const mounts = (row && getServingService(row).spec.TaskTemplate.ContainerSpec.Mounts) ?? [];
-  const { part, ...location } = selectPart(backup, path, mounts);
+  const { part, ...location } = selectPart(backup, path, mounts, parseLenientBoolean(query, "oneVolume"));
   const volumes = part.volume === undefined ? listBackedUpVolumes(backup) : [part.volume];
   const { target, repository } = listing;
   const command = { kind: "exportBackup", id: target.id, repository, service, backupId, volumes } as const;
@@ -85,11 +87,15 @@ function selectBackup({ backups }: BackupListing, name: string, query: URLSearch
   );
 }
 
-/** Returns the snapshot that has a path of the container, and the path in that snapshot's volume. */
+/**
+ * Returns the snapshot that has a path of the container, and the path in that snapshot's volume. An archive has the
+ * files of one snapshot, so the caller must accept that it lacks the volumes below the path.
+ */
 export function selectPart(
   { id, parts }: StoredBackup,
   requested: string | undefined,
   mounts: readonly Mount[],
+  omitsNestedVolumes = false,
 ): { readonly part: BackupPart; readonly path?: string } {
   const dump = parts.find(({ volume }) => volume === undefined);
   if (dump !== undefined && requested !== undefined) throw precondition(`backup ${id} is a dump: omit the path`);
@@ -108,10 +114,24 @@ export function selectPart(
     .map((location) => ({ ...location, prefix: toNames(location.target) }))
     .filter(({ prefix }) => prefix.every((name, index) => toTagValue(name) === toTagValue(names[index] ?? "")))
     .sort((left, right) => right.prefix.length - left.prefix.length);
+  const directory = toTagPath(requested ?? "/");
+  const nested = locations.flatMap(({ target }) => {
+    const path = toTagPath(target);
+    return path !== directory && isWithin(path, directory) ? target : [];
+  });
+  if (match !== undefined && nested.length > 0 && !omitsNestedVolumes)
+    throw precondition(
+      `the archive of ${requested} would lack the volumes at ${[...new Set(nested)].join(", ")}: export those paths separately, and add --one-volume to export the other files`,
+    );
   if (match !== undefined)
     return { part: match.part, path: [...toNames(match.subpath ?? ""), ...names.slice(match.prefix.length)].join("/") };
   const targets = [...new Set(locations.map(({ target }) => target))].join(", ");
   throw precondition(`backup ${id} contains ${targets}: specify a path in one of these directories`);
+}
+
+/** A backup stores a mount's path in a tag, which cannot hold every character. */
+function toTagPath(path: string): string {
+  return `/${toNames(path).map(toTagValue).join("/")}`;
 }
 
 function toNames(path: string): readonly string[] {
