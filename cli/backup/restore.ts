@@ -9,7 +9,7 @@ import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
 import { withGate } from "../gate.ts";
 import { backupFlags, startRuns, toRunRequest } from "./run.ts";
-import { findStack, listRestoredSlots, rejectServiceFlags, type Stack } from "./stack.ts";
+import { findStack, listRestoredSlots, orderRestores, rejectServiceFlags, type Stack } from "./stack.ts";
 import { printWarnings, runFlags, runsPath, waitForRuns } from "./wait.ts";
 
 const restoreFlags = {
@@ -140,7 +140,7 @@ async function restoreStack(context: Context, stack: Stack, subject: Restore, va
   if (exitCode !== 0 && action === "restore")
     throw new CliError("nothing was changed: fix these errors, or restore the other services by name");
   if (plans.length === 0) throw new CliError(`stack ${stack.name} has no replica to ${action} from a backup`);
-  const needed = action === "restore" ? omitSharedVolumes(plans) : plans;
+  const needed = orderRestores(plans, action);
   for (const { service, plan } of needed)
     printPlan(context, `${service}.${plan.Backup.Slot}:\n${formatPlan(plan)}\n`, values);
   if (values["dry-run"] === true) return exitCode;
@@ -157,16 +157,6 @@ async function restoreStack(context: Context, stack: Stack, subject: Restore, va
   for (const [planned, runId] of restored)
     await attempt(planned.service, waitForReplica(context, planned, runId, values));
   return exitCode;
-}
-
-/** Omits a restore whose volumes an earlier restore replaces. */
-function omitSharedVolumes(plans: readonly PlannedRestore[]): readonly PlannedRestore[] {
-  const listCopies = ({ plan }: PlannedRestore): readonly string[] =>
-    plan.Volumes.map((name) => `${plan.NodeID}/${name}`);
-  return plans.filter((planned, index) => {
-    const earlier = plans.slice(0, index).flatMap(listCopies);
-    return planned.plan.Primary !== undefined || listCopies(planned).some((copy) => !earlier.includes(copy));
-  });
 }
 
 async function planRestore(context: Context, subject: Restore): Promise<PlannedRestore> {

@@ -2,7 +2,7 @@ import { type Api, ApiError } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { listStackServices } from "../../client/stack/services.ts";
 import type { Service } from "../../model/api/responses.ts";
-import type { BackupStatus, BackupSummary } from "../../model/backup/api.ts";
+import type { BackupStatus, BackupSummary, RunResponse } from "../../model/backup/api.ts";
 
 export interface Stack {
   readonly name: string;
@@ -43,6 +43,26 @@ export async function listRestoredSlots(
     .catch(ignoreRejection);
   const slots = [...new Set(backups?.map(({ Slot }) => Slot))].sort((left, right) => left - right);
   return slots.length === 0 && covered.includes(service) ? [undefined] : slots;
+}
+
+/**
+ * Orders the restores so that a volume that several services share gets its newest backup. Each restore replaces the
+ * volume, but only the first recovery does. A restore is omitted if newer backups have all of its volumes.
+ */
+export function orderRestores<Restore extends { readonly plan: NonNullable<RunResponse["Plan"]> }>(
+  restores: readonly Restore[],
+  action: "restore" | "recover",
+): readonly Restore[] {
+  const newestFirst = restores.toSorted(
+    (left, right) => Date.parse(right.plan.Backup.CreatedAt) - Date.parse(left.plan.Backup.CreatedAt),
+  );
+  if (action === "recover") return newestFirst;
+  const listCopies = ({ plan }: Restore): readonly string[] => plan.Volumes.map((name) => `${plan.NodeID}/${name}`);
+  const needed = newestFirst.filter((restore, index) => {
+    const newer = newestFirst.slice(0, index).flatMap(listCopies);
+    return restore.plan.Primary !== undefined || listCopies(restore).some((copy) => !newer.includes(copy));
+  });
+  return needed.reverse();
 }
 
 function ignoreRejection(error: unknown): undefined {
