@@ -352,7 +352,7 @@ export function describeNewerCopies(view: View, replica: Replica, { time }: Stor
 }
 
 function describeNewerStandby(view: View, { service, slot }: Replica, time: number): readonly string[] {
-  const standby = listCompleteStandbys(view, service.id, slot).find(({ to }) => view.node(to) !== undefined);
+  const standby = listCompleteStandbys(view, service.id, slot).find(({ to }) => !isNodeLost(view, to));
   if (standby === undefined || standby.capturedAt <= time) return [];
   const command = `skein service failover ${service.spec.Name}${formatSlotFlag(service, slot)}`;
   return [

@@ -108,6 +108,16 @@ test("keeps the only copy when the label is removed while the source is down", (
   expect(cluster.copies()).toEqual([]);
 });
 
+test("does not suggest a failover to a standby copy whose node is down too", () => {
+  const cluster = createCluster();
+  cluster.backUp();
+  cluster.wait(minuteMs);
+  cluster.refresh();
+  for (const node of [cluster.active().to, "w1"]) cluster.setStatus(node, "down");
+  const backup = assertPresent(cluster.backups[0], "the backup");
+  expect(describeNewerCopies(cluster.state, { service: cluster.service, slot: 1 }, backup)).toEqual([]);
+});
+
 test.each(["m1", "w2"])("keeps the copy for seven days when an older backup is recovered on %s", (node) => {
   const cluster = createCluster();
   cluster.backUp();

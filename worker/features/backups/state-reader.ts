@@ -10,6 +10,9 @@ import type { StateBackupRequest } from "../../../model/cluster/backup.ts";
 import { Repository } from "./restic/repository.ts";
 import { Restic } from "./restic/restic.ts";
 
+const noBackupError =
+  'it has no backup of the cluster state: check the URL. A new target gets that backup at its first scheduled time, or from "skein backup run --cluster --target NAME". If the cluster is already lost, create a new cluster, add the target with --key-file, deploy the stacks, and run "skein backup restore STACK"';
+
 /** Returns the encrypted cluster state from a target. It needs no cluster. `secretDirectory` must be in memory. */
 export async function readStateBackup(
   { access, backupId }: StateBackupRequest,
@@ -24,7 +27,7 @@ export async function readStateBackup(
     const backups = findBackups((await repository.list([completeTag])) ?? [], undefined);
     const matches = backups.filter(({ id }) => id.startsWith(backupId ?? ""));
     const snapshot = findNewestBackup(matches, 0, realClock.now())?.parts[0]?.snapshot;
-    if (backups.length === 0) throw new Error("it has no backup of the cluster state: check the URL");
+    if (backups.length === 0) throw new Error(noBackupError);
     if (snapshot === undefined) {
       const choices = backups.slice(0, 10).map(({ id, time }) => `${id} (${new Date(time).toISOString()})`);
       throw new Error(`it has no backup ${backupId} of the cluster state: the newest are ${choices.join(", ")}`);
