@@ -50,7 +50,8 @@ function createProcessTerminal(): Terminal {
   for (const stream of [process.stdout, process.stderr]) {
     stream.on("error", (error: NodeJS.ErrnoException) => {
       if (error.code === "EPIPE") process.exit(0);
-      throw error;
+      if (stream === process.stdout) process.stderr.write(`failed to write to standard output: ${error.message}\n`);
+      process.exit(1);
     });
   }
   return createTerminal({
