@@ -27,10 +27,9 @@ export function describeReplicas(
   tasks: readonly Task[],
   context: RolloutContext,
 ): readonly Replica[] {
-  const Warning = describeIgnoredSignal(
-    context.view.tasksOfService(service.id),
-    service.spec.TaskTemplate.ContainerSpec,
-  );
+  const Warning =
+    describeFailedBackup(service, context.view) ??
+    describeIgnoredSignal(context.view.tasksOfService(service.id), service.spec.TaskTemplate.ContainerSpec);
   const replicas = [...Map.groupBy(tasks, (task) => getReplicaName(service, task, context.view))].flatMap(
     ([name, all]) => {
       const [health, newest] = [evaluateSlot(service, all), all.at(-1)];
@@ -50,6 +49,20 @@ export function describeReplicas(
   return replicas.sort(
     (left, right) => left.newest.slot - right.newest.slot || (left.status.Name < right.status.Name ? -1 : 1),
   );
+}
+
+/** The update has announced a backup before the new image, and continues even if that backup fails. */
+function describeFailedBackup({ id, spec, specVersion }: ConfiguredService, view: View): string | undefined {
+  const hasFailedBackup = [...view.backupRuns()].some(
+    ({ service, state, precedes }) =>
+      service?.id === id &&
+      state === "failed" &&
+      precedes?.kind === "update" &&
+      precedes.specVersion === specVersion - 1,
+  );
+  return hasFailedBackup
+    ? `the backup before the new image has failed, and the update continued without it: for the cause, run "skein backup runs ${spec.Name}"`
+    : undefined;
 }
 
 /** Counts the tasks that a stopped service still has, and describes those that cannot stop. One-off tasks keep running. */
