@@ -64,7 +64,7 @@ test("reads the logs of a service and of a stack", async () => {
 });
 
 test("turns a host path into a volume, and imports that volume's export", async () => {
-  const path = `${lab.host("client").stateDirectory}/data`;
+  const path = `${lab.host("w1").stateDirectory}/data`;
   const stat = "stat -c '%u:%g %a' /data /data/rows; cat /data/rows";
   const deploy = (source: string): string => {
     const db = { image: "busybox", init: true, command: "sleep 1000", volumes: [`${source}:/data`] };
@@ -72,7 +72,9 @@ test("turns a host path into a volume, and imports that volume's export", async 
     const file = JSON.stringify({ services, volumes: { rows: {} } });
     return `echo '${file}' | skein stack deploy --resolve-image never -c - crm`;
   };
-  await run(`mkdir -m 700 data; echo one >data/rows; chmod 640 data/rows; chown -R 999:70 data; ${deploy(path)}`);
+  const fill = `mkdir -m 700 ${path}; cd ${path}; echo one >rows; chmod 640 rows; chown -R 999:70 .`;
+  expect(await lab.exec("w1", ["sh", "-ec", fill])).toMatchObject({ code: 0 });
+  await run(deploy(path));
   const command = `skein volume import crm_rows --node w1 --host-path ${path}`;
   expect((await sh(command)).stderr).toContain("stop its service first");
   await run(`skein service stop crm_db; ${command}; ${deploy("rows")} --yes`);
@@ -93,12 +95,12 @@ test("turns a host path into a volume, and imports that volume's export", async 
       `{ skein service stop crm_db; ${revert}; skein service start crm_db; } >&2; skein exec crm_db cat /data/rows`,
     ),
   ).toBe("two\n");
-  await run("skein volume import copy --node m1 data");
+  await run("mkdir data; tar -C data -xf rows.tar; skein volume import copy --node m1 data");
   expect(await run("skein volume ls")).not.toContain(".import-");
 });
 
 test("shows the use of each node's disk", async () => {
-  await run(`skein exec shop_web sh -c 'head -c 3000000 /dev/zero >/big; yes $(seq 200) | head -c 1000000 >/proc/1/fd/1'
+  await run(`skein exec shop_web sh -c 'head -c 3000000 /dev/zero >/big; yes $(seq 200) | head -c 1300000 >/proc/1/fd/1'
     skein exec crm_db sh -c 'head -c 2000000 /dev/zero >/data/big'`);
   const row =
     /^w1 +\d+% +[\d.]+[MGT]iB +1\.9\d*MiB +[\d.]+[KM]iB +1\.\d+MiB +2\.8\d*MiB +layer of shop_web\.1\.\w{12} \(2\.8/m;
