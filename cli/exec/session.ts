@@ -35,7 +35,10 @@ export async function runExec(context: Context, container: string, config: ExecC
     await copyOutput(tunnel, Tty);
   } catch (error) {
     if (error instanceof CliError || signal.aborted) throw error;
-    throw createLostError(getErrorMessage(error));
+    // A command that exits without reading all input resets the connection. Its exit code is still valid.
+    const hasUnreadInput = !Tty && process.stdin.readableDidRead && !tunnel.writableFinished;
+    if (!hasUnreadInput) throw createLostError(getErrorMessage(error));
+    context.terminal.warn("warning: the command has not read all input, so the end of its output may be missing\n");
   }
   // The engine stores the exit code before it closes the connection.
   const { Running, ExitCode } = await api.get<{ Running: boolean; ExitCode: number | null }>(`/exec/${Id}/json`);

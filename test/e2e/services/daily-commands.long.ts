@@ -47,7 +47,7 @@ test("runs a command in a replica, and passes its streams and its exit code", as
   });
   expect(await run("skein exec shop_web.2 hostname; echo hostname | skein exec shop_web")).toBe("web2\nweb1\n");
   await run("head -c 30000000 /dev/urandom >in; skein exec shop_web cat <in | cmp - in");
-  expect(await sh("skein exec shop_web true </dev/zero")).toEqual({ code: 0, stdout: "", stderr: "" });
+  expect(await sh("skein exec shop_web sh -c 'exit 3' </dev/zero")).toMatchObject({ code: 3 });
   expect((await sh("skein exec shop_web missing")).code).toBeOneOf([126, 127]);
   expect(await sh("skein exec shop_web.3")).toMatchObject({ code: 125, stderr: expect.stringContaining("no running") });
 });
