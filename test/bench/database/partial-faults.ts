@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { until } from "../../../deploy/tools/until.ts";
-import { servers } from "../../e2e/databases/patroni/shop.ts";
+import { findMember, servers } from "../../e2e/databases/patroni/shop.ts";
 import type { Case, DiskShop } from "./cases.ts";
 
 /* The faults of a server that is half alive. */
@@ -74,7 +74,7 @@ export const partialFaults: readonly Case[] = [
     { prepare: makeLeaderWithFakeClock, repair: async ({ lab }, [host = ""]) => lab.setClock(host, "+0") },
   ),
   defineFault("no-connection-slot", (shop, host) =>
-    shop.sh(host, `docker exec $(docker ps -q -f name=shop_db.[0-9]) python3 -c '${slotHog}'`),
+    shop.sh(host, `docker exec ${findMember()} python3 -c '${slotHog}'`),
   ),
   defineFault(
     "restored-snapshot",

@@ -19,6 +19,15 @@ interface Member {
   readonly lag?: number | string;
 }
 
+/**
+ * Returns a shell expression for the host's running database container. `docker ps` keeps listing a container that
+ * stopped while the disk was full, so only `docker inspect` shows the state.
+ */
+export function findMember(stack = "shop", docker = "docker"): string {
+  const listed = `$(${docker} ps -q -f name=${stack}_db.[0-9])`;
+  return `$(${docker} inspect -f '{{if .State.Running}}{{.Id}}{{end}}' ${listed})`;
+}
+
 /** The shop with its replicated database on three managers, and a writer on each of them and on the client. */
 export class Shop<Servers extends Lab = Lab> {
   readonly lab: Servers;
@@ -86,7 +95,7 @@ export class Shop<Servers extends Lab = Lab> {
   }
 
   query(host: string, sql: string, stack = "shop"): Promise<string> {
-    return this.sh(host, `docker exec $(docker ps -q -f name=${stack}_db.[0-9]) psql -Atc "${sql}"`);
+    return this.sh(host, `docker exec ${findMember(stack)} psql -Atc "${sql}"`);
   }
 
   /** Returns the server of a member. It asks Patroni, so the result does not depend on Skein's checks. */
@@ -131,7 +140,7 @@ export class Shop<Servers extends Lab = Lab> {
 
   async #listMembers(stack: string): Promise<readonly Member[] | undefined> {
     const docker = `docker --host unix://${this.lab.host("m1").engineSocket}`;
-    const request = `${docker} exec $(${docker} ps -q -f name=${stack}_db.[0-9]) wget -qO- http://127.0.0.1:8008/cluster`;
+    const request = `${docker} exec ${findMember(stack, docker)} wget -qO- http://127.0.0.1:8008/cluster`;
     const { code, stdout } = await attempt(["timeout", "10", "sh", "-c", request]);
     return code === 0 ? (JSON.parse(stdout) as { members: readonly Member[] }).members : undefined;
   }
