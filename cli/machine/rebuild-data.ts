@@ -17,6 +17,26 @@ export function readRebuildStatus(cluster: NodeApi): Promise<RebuildStatus> {
   return cluster.get<RebuildStatus>(rebuildPath);
 }
 
+/**
+ * Adds a successor for each lost node without one. No task runs yet, so the leader would put all data on one node. Nodes
+ * that succeed no other node come first.
+ */
+export function completeSuccessors(
+  known: ReadonlyMap<string, string>,
+  lostIds: readonly string[],
+  newIds: readonly string[],
+): ReadonlyMap<string, string> {
+  const isTaken = (id: string): number => Number([...known.values()].includes(id));
+  const candidates = newIds.toSorted((left, right) => isTaken(left) - isTaken(right));
+  const added = lostIds
+    .filter((id) => !known.has(id))
+    .flatMap((id, index) => {
+      const successor = candidates[index % candidates.length];
+      return successor === undefined ? [] : [[id, successor] as const];
+    });
+  return new Map([...known, ...added]);
+}
+
 /** `successors` maps lost nodes to the nodes that replace them. Throws if data that should have a backup is missing. */
 export async function restoreData(
   session: Session,
@@ -53,25 +73,48 @@ async function recoverReplicas(
 ): Promise<ReadonlyMap<string, string>> {
   const [errors, recovered] = [new Map<string, string>(), new Set<string>()];
   for (;;) {
-    const next = (await readRebuildStatus(cluster)).LostReplicas.find(
-      (replica) =>
-        (replica.Source === "backup" || replica.Source === "optional") &&
-        !errors.has(getName(replica)) &&
-        !recovered.has(getName(replica)),
+    const { LostReplicas } = await readRebuildStatus(cluster);
+    const pending = LostReplicas.filter(({ Source }) => Source === "backup" || Source === "optional").filter(
+      (replica) => !errors.has(getName(replica)) && !recovered.has(getName(replica)),
     );
-    if (next === undefined) return errors;
-    const { Service, Slot, NodeID } = next;
-    const start = (body: object) =>
-      cluster.post<RunResponse>(`/skein/v1/services/${Service}/recover`, { Slot, ...body });
+    const [first] = pending;
+    if (first === undefined) return errors;
+    const others = pending.filter((other) => other !== first && sharesVolume(first, other));
+    const next = others.length === 0 ? first : await selectNewest(cluster, [first, ...others]);
+    const recover = (body: object) => postRecovery(cluster, next, body);
     try {
-      // If the node with the same hostname cannot receive the data, the leader chooses a node, or reports why none can.
-      await completeRun(session, cluster, next, () => start({ Node: successors.get(NodeID) }).catch(() => start({})));
+      // If the successor cannot receive the data, the leader chooses a node, or reports why none can.
+      const start = () => recover({ Node: successors.get(next.NodeID) }).catch(() => recover({}));
+      await completeRun(session, cluster, next, start);
       recovered.add(getName(next));
-      errors.clear();
+      for (const other of LostReplicas) if (sharesVolume(next, other)) errors.delete(getName(other));
     } catch (error) {
       errors.set(getName(next), getCliMessage(error));
     }
   }
+}
+
+function postRecovery(cluster: NodeApi, { Service, Slot }: LostReplica, body: object): Promise<RunResponse> {
+  return cluster.post<RunResponse>(`/skein/v1/services/${Service}/recover`, { Slot, ...body });
+}
+
+function sharesVolume(left: LostReplica, right: LostReplica): boolean {
+  return left.NodeID === right.NodeID && left.Volumes.some((name) => right.Volumes.includes(name));
+}
+
+/** Only the first recovery fills a shared volume, so the replica with the newest backup goes first. */
+async function selectNewest(
+  cluster: NodeApi,
+  replicas: readonly [LostReplica, ...LostReplica[]],
+): Promise<LostReplica> {
+  let newest = { replica: replicas[0], time: 0 };
+  for (const replica of replicas) {
+    // The recovery itself reports an error later.
+    const result = await postRecovery(cluster, replica, { DryRun: true }).catch(getCliMessage);
+    const time = typeof result === "string" ? 0 : Date.parse(result.Plan?.Backup.CreatedAt ?? "");
+    if (time > newest.time) newest = { replica, time };
+  }
+  return newest.replica;
 }
 
 /** Abandons the volumes that no backup of files can fill. A shared volume stays while another replica may restore it. */

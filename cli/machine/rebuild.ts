@@ -8,7 +8,7 @@ import type { RestoreResult } from "../../model/cluster/backup.ts";
 import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
 import { addLabels, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
 import type { NodeApi } from "./node-api.ts";
-import { readRebuildStatus, rebuildPath, restoreData } from "./rebuild-data.ts";
+import { completeSuccessors, readRebuildStatus, rebuildPath, restoreData } from "./rebuild-data.ts";
 import { type Session, waitUntil } from "./session.ts";
 
 /* The steps of `machine init --restore`. Each step can be repeated, so an interrupted command can simply run again. */
@@ -33,12 +33,8 @@ export async function restoreState(
 ): Promise<void> {
   const query = { listenAddr: addresses.ListenAddr, advertiseAddr: addresses.AdvertiseAddr, backup: backupId };
   const result = await node.post<RestoreResult>(`${rebuildPath}?${new URLSearchParams(query)}`, target);
-  const { BackupCreatedAt, Services, PushedImages = 0, Autolock } = result;
+  const { BackupCreatedAt, Services, Autolock } = result;
   session.log(`Restored the cluster state from ${BackupCreatedAt} (services: ${Services})`);
-  if (PushedImages > 0)
-    session.log(
-      "Warning: backups do not contain pushed or built images. Push them again, or deploy their stacks again.",
-    );
   if (Autolock) session.log("Autolock is on. Run `skein swarm unlock-key`, and store the key.");
 }
 
@@ -60,7 +56,13 @@ export async function finishRebuild(session: Session, cluster: NodeApi, request:
     successors.set(lost.ID, node.ID);
     await inheritLabels(cluster, node, lost);
   }
-  await restoreData(session, cluster, successors);
+  const { MissingImages } = await readRebuildStatus(cluster);
+  if (MissingImages.length > 0)
+    session.log(
+      `Warning: ${MissingImages.join(", ")} cannot start yet, because backups do not contain pushed or built images. Push the images again, or deploy their stacks again, which also starts those stacks.`,
+    );
+  const listIds = (nodes: readonly Node[]): readonly string[] => nodes.map(({ ID }) => ID);
+  await restoreData(session, cluster, completeSuccessors(successors, listIds(lostNodes), listIds(newNodes)));
   // The leader's gate would warn that these nodes take their standby copies with them.
   for (const { ID } of lostNodes) await cluster.delete(`/nodes/${ID}?force=true&accept=${everyLoss}`);
   if (request.resumes) return await resume(session, cluster);

@@ -226,6 +226,8 @@ export interface RebuildStatus {
     /** `optional` if the volumes had no files yet, and `none` if they are exempt from backups. */
     readonly Source: "backup" | "optional" | "primary" | "none";
   }[];
+  /** The services whose pushed or built image was lost with the cluster's image store. */
+  readonly MissingImages: readonly string[];
   /** The services whose dump has not been loaded into their primary yet. */
   readonly PendingDumps: readonly {
     readonly Service: string;

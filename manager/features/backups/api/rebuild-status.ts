@@ -2,6 +2,8 @@ import type { RebuildStatus } from "../../../../model/backup/api.ts";
 import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
+import { listAvailableImageHolders } from "../../../../model/image/copies.ts";
+import { findTaskImage, needsImageStore } from "../../../../model/image/lookup.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { isBackupOff } from "../../../../model/labels/features/backups.ts";
 import { dependsOnLabel } from "../../../../model/labels/stack.ts";
@@ -25,7 +27,8 @@ type LostReplica = RebuildStatus["LostReplicas"][number];
 
 export function getRebuildStatus(view: View): RebuildStatus {
   const rebuild = view.cluster()?.rebuild;
-  const services = (rebuild === undefined ? [] : listVisibleServices(view))
+  const allServices = rebuild === undefined ? [] : listVisibleServices(view);
+  const services = allServices
     .filter(followsVolumes)
     .map(getServingService)
     .filter(({ spec }) => spec.Mode.Replicated !== undefined);
@@ -36,6 +39,11 @@ export function getRebuildStatus(view: View): RebuildStatus {
       .flatMap((service) => listSlots(view, service).map((slot) => ({ service, slot })))
       .filter((replica) => isDataLost(view, replica))
       .map((replica) => describeLostReplica(view, replica)),
+    MissingImages: allServices
+      .map(getServingService)
+      .filter((service) => lacksImage(view, service))
+      .map(({ spec }) => spec.Name)
+      .sort(),
     PendingDumps: services
       .filter((service) => isRestoredThroughPrimary(view, service))
       .filter((service) => !hasSurvivingMember(view, service) && !hasLoadedDump(view, service))
@@ -48,6 +56,12 @@ export function getRebuildStatus(view: View): RebuildStatus {
         };
       }),
   };
+}
+
+function lacksImage(view: View, { spec }: ConfiguredService): boolean {
+  const task = { spec: spec.TaskTemplate, serviceLabels: spec.Labels };
+  const image = needsImageStore(view, task) ? findTaskImage(view, task) : undefined;
+  return image !== undefined && listAvailableImageHolders(view, image).length === 0;
 }
 
 function describeLostReplica(view: View, replica: Replica): LostReplica {
