@@ -19,7 +19,7 @@ import { type FileSystem, VolumeDisk } from "./volume-disk.ts";
  */
 
 const fileSystems = (process.env["FILE_SYSTEMS"] ?? "xfs,ext4").split(",") as readonly FileSystem[];
-const allSizes = ["300k", "0.5GB", "1GB", "5GB", "fragments", "100k", "failover"];
+const allSizes = ["300k", "0.5GB", "1GB", "5GB", "points-0.5GB", "points-5GB", "fragments", "100k", "failover"];
 const sizes = process.env["SIZES"]?.split(",") ?? allSizes;
 if (!sizes.every((size) => allSizes.includes(size))) throw new Error(`SIZES: select from ${allSizes.join(",")}`);
 const pgbenchScales = { "1GB": 67, "0.5GB": 33, "5GB": 333 };
@@ -163,26 +163,38 @@ function describeUsage(before: Usage, after: Usage, refreshes: number): string {
   return `${getMean("writtenMb")} MB written in ${getMean("cpuSeconds")} CPU seconds`;
 }
 
-/** A restart causes a restore point. The first two read the whole copy, because each generation has its own files. */
+/**
+ * Reports each refresh of the standby's node, so that those with and without a restore point can be compared. The live
+ * mode stores the same restore points, and keeps its interval on a busy host.
+ */
 async function measureRestorePoints(subject: string, name: string): Promise<void> {
   const disk = (disks as Pair<VolumeDisk>)[1];
   const read = await startMeter("w2", disk);
-  let history = await measureHistory(disk);
-  report(`${subject}: the first restore point, in refresh 2, uses ${history.mb.toFixed(0)} MB`);
-  for (let count = 0; count < 2; count += 1) {
-    await untilNextRefresh(name);
-    const [before, startedAt] = [{ ...history, usage: await read() }, performance.now()];
-    await docker("m1", "service", "update", "--force", name);
-    await execInService("w1", name, "sh", "-c", `until psql -c "select 1"; do sleep 1; done; ${loadScript}`);
-    while (history.points === before.points) {
-      expect((await untilNextRefresh(name)).RestorePointError).toBeUndefined();
-      history = await measureHistory(disk);
-    }
-    const usage = describeUsage(before.usage, await read(), 1);
-    const timing = `done ${Math.round((performance.now() - startedAt) / 1_000)} s after the restart`;
-    report(
-      `${subject}, restore point ${history.points}: adds ${(history.mb - before.mb).toFixed(0)} MB; ${timing}; standby ${usage}, including the refresh`,
-    );
+  let last = { usage: await read(), points: 0, mb: 0, capturedAt: undefined as string | undefined };
+  const measureRefresh = async (): Promise<void> => {
+    const { Copy, RestorePointError } = await untilStandby(name, (each) => each.Copy?.CapturedAt !== last.capturedAt);
+    expect(RestorePointError).toBeUndefined();
+    const next = { usage: await read(), ...(await measureHistory(disk)), capturedAt: Copy?.CapturedAt };
+    const point = `restore point ${next.points} adds ${(next.mb - last.mb).toFixed(0)} MB`;
+    const usage = describeUsage(last.usage, next.usage, 1);
+    report(`${subject}: ${next.points > last.points ? point : "no restore point"}; the refresh has ${usage}`);
+    last = next;
+  };
+  const flags = "--constraint-rm node.hostname==w1 --label-add skein.standby=30s --label-add skein.standby.mode=live";
+  await docker("m1", ...`service update -d ${flags} ${name}`.split(" "));
+  for (let count = 0; count <= fillingRefreshes; count += 1) await measureRefresh();
+  expect(last.points).toBe(1);
+  // A restart causes a restore point. restic reads each generation in full once, because it has its own files.
+  for (let points = 2; points <= 4; points += 1) {
+    const restart = async (): Promise<void> => {
+      await docker("m1", "service", "update", "--force", name);
+      await execInService("w1", name, "sh", "-c", `until psql -c "select 1"; do sleep 1; done; ${loadScript}`);
+    };
+    const untilPoint = async (): Promise<void> => {
+      while (last.points < points) await measureRefresh();
+    };
+    await Promise.all([restart(), untilPoint()]);
+    await measureRefresh();
   }
 }
 
@@ -324,13 +336,21 @@ for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => siz
         if (!isLargest) changedBytes += countChangedBytes((disks as Pair<VolumeDisk>)[1]);
       },
     });
-    if (cost !== undefined && size !== "1GB") await measureRestorePoints(subject, name);
     if (isLargest) return;
     const { refreshes, writtenMb } = assertPresent(cost, "the cost of a refresh");
     const changedMb = changedBytes / refreshes / 1e6;
     report(`${subject}: ${changedMb.toFixed(1)} MB of changed blocks per refresh`);
     expect(changedMb).toBeGreaterThan(1);
     for (const mb of writtenMb) expect.soft(mb, "written MB").toBeLessThanOrEqual(3 * changedMb + 20);
+  });
+
+for (const [size, scale] of Object.entries(pgbenchScales).filter(([each]) => sizes.includes(`points-${each}`)))
+  test(`measures the restore points of a ${size} database on ext4`, { timeout: 3_600_000 }, async () => {
+    const name = `points-${scale}`;
+    await installDisks("ext4", "16G", name);
+    onTestFinished(() => remove(name));
+    await createBusyDatabase(name, scale);
+    await measureRestorePoints(`ext4, ${size} database`, name);
   });
 
 if (sizes.includes("fragments"))

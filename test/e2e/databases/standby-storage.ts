@@ -27,7 +27,8 @@ export function countChangedBytes(disk: VolumeDisk): number {
 
 /** Returns the number of restore points on the disk, and the disk space that they use. */
 export async function measureHistory(disk: VolumeDisk): Promise<{ readonly points: number; readonly mb: number }> {
-  const directory = assertPresent(globSync(`${disk.mountPoint}/skein-history-*/_data`)[0], "the restore points");
+  const [directory] = globSync(`${disk.mountPoint}/skein-history-*/_data`);
+  if (directory === undefined) return { points: 0, mb: 0 };
   const { stdout } = await run(["du", "--summarize", "--block-size=1", directory]);
   const { points } = JSON.parse(readFileSync(`${directory}/points.json`, "utf8"));
   return { points: points.length, mb: Number.parseInt(stdout, 10) / 1e6 };
