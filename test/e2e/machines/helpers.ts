@@ -21,8 +21,8 @@ export class BackgroundCommand {
   }
 
   /** Waits until the output matches the pattern, and returns the match. */
-  waitForOutput(pattern: RegExp): Promise<RegExpExecArray> {
-    return until({ what: `the output ${pattern}`, timeoutMs: 180_000 }, async () => {
+  waitForOutput(pattern: RegExp, timeoutMs = 180_000): Promise<RegExpExecArray> {
+    return until({ what: `the output ${pattern}`, timeoutMs }, async () => {
       const match = pattern.exec(this.output) ?? undefined;
       if (match === undefined && this.#child.exitCode !== null) throw new Error(`the command exited: ${this.output}`);
       return match;

@@ -53,16 +53,8 @@ export class SshLab {
     await connectToUnderlay(this.plan("client"));
     mkdirSync(`${this.home}/bin`, { recursive: true });
     await run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", `${this.home}/key`]);
-    const knownHosts = await Promise.all(
-      this.hosts.map(async (host) => {
-        const { runDirectory, address } = this.plan(host);
-        mkdirSync(runDirectory, { recursive: true });
-        await run(["mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", runDirectory]);
-        await this.powerOn(host, `${this.#formatImageCommand()}\n${imageCommand(host)}`);
-        return `${host},${address} ${await this.sh(host, "cat /etc/ssh/ssh_host_ed25519_key.pub")}\n`;
-      }),
-    );
-    writeFileSync(`${this.home}/known_hosts`, knownHosts.join(""));
+    writeFileSync(`${this.home}/known_hosts`, "");
+    await Promise.all(this.hosts.map((host) => this.install(host, imageCommand(host))));
     const aliases = this.hosts.map((host) => `Host ${host}\nHostName ${this.plan(host).address}\n`).join("");
     const settings = `IdentityFile ${this.home}/key\nUserKnownHostsFile ${this.home}/known_hosts\nIdentityAgent none\n`;
     writeFileSync(`${this.home}/ssh_config`, settings + aliases);
@@ -72,12 +64,29 @@ export class SshLab {
     });
   }
 
+  /** Boots a host with a new disk, and makes the client trust its new SSH key. */
+  async install(host: string, imageCommand = ":"): Promise<void> {
+    const { runDirectory, address } = this.plan(host);
+    mkdirSync(runDirectory, { recursive: true });
+    await run(["mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", runDirectory]);
+    await this.powerOn(host, `${this.#formatImageCommand()}\n${imageCommand}`);
+    const entry = `${host},${address} ${await this.sh(host, "cat /etc/ssh/ssh_host_ed25519_key.pub")}`;
+    const file = `${this.home}/known_hosts`;
+    const others = readFileSync(file, "utf8")
+      .split("\n")
+      .filter((line) => line !== "" && !line.startsWith(`${host},`));
+    writeFileSync(file, `${[...others, entry].join("\n")}\n`);
+  }
+
+  /** Powers a host off, and deletes its disk. */
+  async destroy(host: string): Promise<void> {
+    await this.powerOff(host);
+    await attempt(["umount", "--lazy", this.plan(host).runDirectory]);
+  }
+
   /** Powers all hosts off, and removes the lab. */
   async stop(): Promise<void> {
-    for (const host of this.hosts) {
-      await this.powerOff(host);
-      await attempt(["umount", "--lazy", this.plan(host).runDirectory]);
-    }
+    for (const host of this.hosts) await this.destroy(host);
     // Kill the client's processes, because a shared SSH connection outlives the command that opened it.
     for (const { pid, mark } of readProcesses()) if (mark === `${this.#lab}/client`) await attempt(["kill", `${pid}`]);
     await new Lab(this.#lab).down();

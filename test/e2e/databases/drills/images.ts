@@ -16,6 +16,8 @@ export interface DrillImage {
   readonly name: string;
   /** Patterns for files of Debian packages. */
   readonly files: readonly string[];
+  /** The directory with the unpacked packages. The default has the packages of the database drills. */
+  readonly root?: string;
   readonly hasMongodb?: true;
   /** The name of user 999. */
   readonly user: string;
@@ -26,7 +28,7 @@ export interface DrillImage {
   readonly stopSignal?: string;
 }
 
-const packages = [
+const sharedPackages = [
   ...["mariadb-server", "mariadb-client", "redis-server"],
   ...["psycopg2", "pymysql", "pymongo", "redis", "sqlalchemy", "urllib3"].map((name) => `python3-${name}`),
 ];
@@ -71,20 +73,20 @@ export async function buildDrillImage(image: DrillImage): Promise<ImageFile> {
 }
 
 /** Maps each path in the image to a file on this host. */
-async function findFiles({ files, hasMongodb }: DrillImage): Promise<ReadonlyMap<string, string>> {
+async function findFiles({ files, root = unpacked, hasMongodb }: DrillImage): Promise<ReadonlyMap<string, string>> {
   await downloadPackages();
-  const sources = new Map(["client.py", "sqlite-app.py"].map((name) => [`/${name}`, `${import.meta.dirname}/${name}`]));
+  const sources = new Map(["client.py", "sqlite-app.py"].map((file) => [`/${file}`, `${import.meta.dirname}/${file}`]));
   for (const pattern of [...files, "/usr/bin/setpriv"]) {
     // apt does not download the dependencies that this host already has.
-    const matches = globSync([pattern, `${unpacked}${pattern}`]).filter(
+    const matches = globSync([pattern, `${root}${pattern}`]).filter(
       (path) =>
         !/\/(man|test|__pycache__|config-3[^/]*)\//.test(path) && statSync(path, { throwIfNoEntry: false })?.isFile(),
     );
     if (matches.length === 0) throw new Error(`failed to build an image: no file matches ${pattern}`);
-    for (const path of matches) sources.set(path.replace(unpacked, ""), path);
+    for (const path of matches) sources.set(path.replace(root, ""), path);
   }
   for (const path of hasMongodb ? await findOrInstallMongodb() : []) sources.set(`/usr/bin/${basename(path)}`, path);
-  const env = { LD_LIBRARY_PATH: globSync(`${unpacked}/{usr/,}lib/*-linux-gnu`).join(":") };
+  const env = { LD_LIBRARY_PATH: globSync(`${root}/{usr/,}lib/*-linux-gnu`).join(":") };
   const binaries = [...sources.values()].filter(
     (path) => /\/s?bin\/|\.so$/.test(path) && readFileSync(path).toString("latin1", 1, 4) === "ELF",
   );
@@ -93,12 +95,12 @@ async function findFiles({ files, hasMongodb }: DrillImage): Promise<ReadonlyMap
   return sources;
 }
 
-export async function downloadPackages(): Promise<void> {
-  if (existsSync(unpacked)) return;
-  rmSync(`${unpacked}.part`, { recursive: true, force: true });
+export async function downloadPackages(packages: readonly string[] = sharedPackages, root = unpacked): Promise<void> {
+  if (existsSync(root)) return;
+  rmSync(`${root}.part`, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
-  await unpackPackages(packages, `${unpacked}.part`);
-  renameSync(`${unpacked}.part`, unpacked);
+  await unpackPackages(packages, `${root}.part`);
+  renameSync(`${root}.part`, root);
 }
 
 function createFile(path: string, content: Uint8Array): TarEntry {
