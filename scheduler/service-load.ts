@@ -114,20 +114,26 @@ export class ServiceLoad {
   /**
    * Counts recent failures of this spec per node. A node below the failure threshold is omitted, unless it failed to
    * start a container. All such nodes count as 1, so that tasks still spread after a fault that affected every node.
+   * A single replica would then return to the idlest node forever, so it tries the nodes in the order of their failures.
    */
   recentFailures(specVersion: number, now: Instant): ReadonlyMap<NodeId, number> {
     if (this.#failedTasks.size === 0) return noFailures;
     const failures = new Map<NodeId, number>();
-    const failedStarts = new Set<NodeId>();
+    const failedStarts = new Map<NodeId, Instant>();
+    const slots = new Set<number>();
     for (const task of this.#failedTasks.values()) {
       if (now - task.status.timestamp > failureWindowMs) this.#failedTasks.delete(task.id);
       else if (task.specVersion === specVersion && task.nodeId !== undefined) {
         addToCount(failures, task.nodeId, 1);
-        if (isStartFailure(task)) failedStarts.add(task.nodeId);
+        slots.add(task.slot);
+        if (isStartFailure(task))
+          failedStarts.set(task.nodeId, Math.max(task.status.timestamp, failedStarts.get(task.nodeId) ?? 0));
       }
     }
     for (const [node, count] of failures) if (count < failureThreshold) failures.delete(node);
-    for (const node of failedStarts) if (!failures.has(node)) failures.set(node, 1);
+    const times = slots.size === 1 ? [...new Set(failedStarts.values())].sort((left, right) => left - right) : [];
+    for (const [node, time] of failedStarts)
+      failures.set(node, times.length > 1 ? times.indexOf(time) + 1 : (failures.get(node) ?? 1));
     return failures;
   }
 }

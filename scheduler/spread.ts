@@ -6,7 +6,7 @@ import type { Host } from "./host.ts";
 /** A host, with the data used to rank it for one group of tasks. */
 export interface Candidate {
   readonly host: Host;
-  /** The number of recent failures of this service on the host, or 0 if below the threshold. */
+  /** The host's rank by recent failures of this service, or 0 if below the threshold. */
   readonly failures: number;
   /** Whether a node condition ranks the host below healthy hosts. */
   readonly isAvoided: boolean;
