@@ -76,6 +76,16 @@ test.each([
   expect(stub.requests).toEqual([]);
 });
 
+test("`backup run --cluster` uses the default target, and fails if there is none", async () => {
+  respond({ targets: [{ Name: "disk" }] });
+  expect(await run("backup run --cluster")).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("--target") });
+  respond({
+    targets: [{ Name: "disk" }, { Name: "nas", Default: true }],
+    "nas/backup": { Runs: ["r1"], Warnings: [] },
+  });
+  expect(await run("backup run --cluster --detach")).toMatchObject({ exitCode: 0, stdout: "r1\n" });
+});
+
 test("`backup run` waits for every replica, and exits with code 1 if any run fails", async () => {
   const common = { Kind: "backup", Service: "db" };
   respond({

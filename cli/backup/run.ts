@@ -1,7 +1,7 @@
 import { ApiError } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { optionalField } from "../../client/text/strings.ts";
-import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
+import type { RunRequest, RunResponse, TargetSummary } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { boolFlag, type FlagValues, stringFlag, uintFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";
@@ -23,7 +23,7 @@ export const run = command({
   summary: "Back up a service, a stack or the cluster state now",
   about:
     "Back up a service's volumes according to its skein.backup labels, and wait until the backup is complete. " +
-    "For a stack, back up each of its services that has data. With --cluster and --target, back up the cluster state instead.",
+    "For a stack, back up each of its services that has data. With --cluster, back up the cluster state instead.",
   examples: [
     ["skein backup run shop", "Back up all data of a stack"],
     ["skein backup run --cluster --target offsite", "Back up the cluster state"],
@@ -32,7 +32,7 @@ export const run = command({
   flags: {
     slot: uintFlag("Back up only this replica"),
     cluster: boolFlag("Back up the cluster state"),
-    target: stringFlag("Backup target to use with --cluster"),
+    target: stringFlag("Backup target to use with --cluster (default: the default target)"),
     ...runFlags,
   },
   arguments: { min: 0, max: 1 },
@@ -44,15 +44,22 @@ export const run = command({
       const { Runs } = await startRuns(context, service, "backup", optionalField("Slot", slot));
       return await waitForRuns(context, Runs, values);
     }
-    if (cluster !== true || target === undefined || (service ?? slot) !== undefined)
-      throw createUsageError("skein: specify either a service, or both --cluster and --target", runUsage, 1);
+    if (cluster !== true || (service ?? slot) !== undefined)
+      throw createUsageError("skein: specify either a service or --cluster", runUsage, 1);
+    const name = target ?? (await findDefaultTarget(context));
     const { Runs, Warnings } = await context.api.post<RunResponse>(
-      `/skein/v1/backups/targets/${encodeURIComponent(target)}/backup`,
+      `/skein/v1/backups/targets/${encodeURIComponent(name)}/backup`,
     );
     printWarnings(context, Warnings);
     return await waitForRuns(context, Runs, values);
   },
 });
+
+async function findDefaultTarget({ api }: Context): Promise<string> {
+  const target = (await api.get<readonly TargetSummary[]>("/skein/v1/backups/targets")).find(({ Default }) => Default);
+  if (target === undefined) throw new CliError("the cluster has no default backup target: specify --target");
+  return target.Name;
+}
 
 /** A service that cannot be backed up fails the command, but the other services still get their backups. */
 async function backUpStack(context: Context, stack: Stack, values: FlagValues<typeof runFlags>): Promise<number> {
