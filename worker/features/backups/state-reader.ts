@@ -11,7 +11,7 @@ import { Repository } from "./restic/repository.ts";
 import { Restic } from "./restic/restic.ts";
 
 const noBackupError =
-  'it has no backup of the cluster state: check the URL. A new target gets that backup at its first scheduled time, or from "skein backup run --cluster --target NAME". If the cluster is already lost, create a new cluster, add the target with --key-file, deploy the stacks, and run "skein backup restore STACK"';
+  'it has no backup of the cluster state: check the URL. A new target gets that backup at its first scheduled time, or from "skein backup run --cluster --target NAME". If the cluster is already lost, create a new cluster, add the target with --key-file, deploy the stacks with zero replicas, and run "skein backup restore" for each service';
 
 /** Returns the encrypted cluster state from a target. It needs no cluster. `secretDirectory` must be in memory. */
 export async function readStateBackup(
