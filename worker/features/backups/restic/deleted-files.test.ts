@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { BackupNode } from "../test/node.ts";
 
@@ -47,4 +47,14 @@ test("does not wait for restic's retries when a lock is released before it is re
       exec tail -f /dev/null ;;
   esac`);
   expect(await node.run({ kind: "commit", snapshotIds })).toMatchObject({ state: "complete" });
+});
+
+test("starts a backup again when another process releases its lock while restic reads it", async () => {
+  const file = `${node.repository}/locks/${id}`;
+  mkdirSync(`${node.repository}/locks`, { recursive: true });
+  // The first attempt creates the link, and only a second attempt removes it.
+  node.wrapRestic(`case "$*" in *" backup "*) rm ${file} 2>/dev/null || ln -s deleted ${file} ;; esac`);
+  await node.run({ kind: "volumes", volumes: [{ name: "data", tags: ["again"] }] });
+  expect(readdirSync(`${node.repository}/locks`)).toEqual([]);
+  expect(await node.list("again")).toHaveLength(1);
 });

@@ -127,8 +127,27 @@ export class Restic {
   /**
    * Runs restic and returns its standard output, excluding the JSON status messages. Throws ResticError if the exit
    * code is not 0.
+   *
+   * Before restic starts its work, it reads every lock. If another process releases its lock at that moment, restic 0.14
+   * retries for about a minute, possibly while a task is paused. The command therefore starts over. If the same lock is
+   * listed again, it was not released, and restic's own retries apply.
    */
-  async run({ args, volume, input, output, onMessage, mayBeDeleted, signal }: ResticCommand): Promise<string> {
+  async run(command: ResticCommand): Promise<string> {
+    const releasedLocks = new Set<string>();
+    const isExpected = (file: string): boolean => command.mayBeDeleted?.(file) === true;
+    const mayBeDeleted = (file: string): boolean =>
+      isExpected(file) || (file.startsWith("lock/") && !releasedLocks.has(file));
+    for (;;) {
+      try {
+        return await this.#runOnce({ ...command, mayBeDeleted });
+      } catch (error) {
+        if (!(error instanceof MissingFileError) || isExpected(error.file)) throw error;
+        releasedLocks.add(error.file);
+      }
+    }
+  }
+
+  async #runOnce({ args, volume, input, output, onMessage, mayBeDeleted, signal }: ResticCommand): Promise<string> {
     const lines: string[] = [];
     const errors: string[] = [];
     const damagedFiles: string[] = [];
