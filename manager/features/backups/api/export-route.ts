@@ -19,6 +19,7 @@ import type { ApiResponse, Call } from "../../../api/call.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { parseLenientBoolean } from "../../../api/http/query.ts";
 import { getRepositoryAccess } from "../io/repository.ts";
+import { describeOtherTargets } from "../previous-targets.ts";
 import { type BackupListing, listHolders } from "./find-backups.ts";
 import { findManagerNode, findTarget, submitWithTimeout } from "./repositories.ts";
 import { findRequestedPoints } from "./restore-points.ts";
@@ -36,6 +37,8 @@ export async function handleExport(manager: ManagerBackend, call: Call): Promise
   };
   const points = await findRequestedPoints(manager, key, selection, call);
   const listing = points ?? (await listBackupsOf(manager, { key, targetName }, call));
+  const otherTargets = listing.backups.length === 0 && describeOtherTargets(manager.view(), key, listing.target.id);
+  if (otherTargets) throw precondition(`target ${listing.target.id} has no backup of ${key}: ${otherTargets}`);
   const backup = selectBackup(listing, key, query, manager.now());
   const { id: backupId, service = key } = backup;
   const row = manager.view().serviceByName(service);

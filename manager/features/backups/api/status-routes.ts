@@ -31,6 +31,7 @@ import { listSlots } from "../../../operations/slots.ts";
 import { listExpiredSnapshots, rejectSuspendedPruning } from "../control/prune.ts";
 import { findScheduledTarget } from "../covered-services.ts";
 import { listKnownRepositories } from "../known-repositories.ts";
+import { describeOtherTargets } from "../previous-targets.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../problems.ts";
 import { findDumpSources, listSpecVolumes } from "../restore-plan.ts";
 import {
@@ -199,6 +200,7 @@ async function listTarget(manager: ManagerBackend, { query, caller, signal }: Ca
   const Backups = listing.backups.map((backup) => toBackupSummary(view, backup, listing));
   const Warnings = [
     describeUnreadNodes(view, listing) ?? describeMissingBackups(view, listing, key),
+    (key !== undefined && describeOtherTargets(view, key, listing.target.id)) || [],
     describeRemovedServices(listing) ?? [],
   ].flat();
   const preview = prune !== null && { Expired: previewPrune(manager, listing, key, prune === "recent") };

@@ -119,8 +119,14 @@ test("keeps one default target, and rejects its removal while it has default bac
   expect(remove).toThrow("is the default target, and has the backups of service db");
   const target = { ...targetSettings, url: "s3:other/b", isDefault: true } as const;
   simulation.run({ kind: "addBackupTarget", id: "other", target });
+  expect(remove).toThrow("has the only backups of db");
+  expect(
+    simulation
+      .settle()
+      .wait(dayMs)
+      .runs.findLast(({ kind }) => kind === "backup")?.target,
+  ).toBe("other");
   remove();
-  expect(simulation.wait(dayMs).runs.findLast(({ kind }) => kind === "backup")?.target).toBe("other");
 });
 
 test("counts backup: off as a loss, but not the removal of a label that names the default target", () => {

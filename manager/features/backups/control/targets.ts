@@ -24,6 +24,7 @@ import {
   listUsedRepositories,
   maxRecordedNodes,
 } from "../known-repositories.ts";
+import { dependsOnPreviousTarget } from "../previous-targets.ts";
 import { listUnfinishedRuns } from "./runs.ts";
 import { listTargetLosses } from "./target-losses.ts";
 
@@ -154,6 +155,14 @@ export function removeTarget(draft: Draft, id: string): CommandResult {
   if (covered !== undefined)
     throw precondition(
       `backup target ${id} is the default target, and has the backups of service ${covered.spec.Name}: make another target the default, or end these backups with "skein backup target update --default=false --yes ${id}"`,
+    );
+  // The removal deletes the encryption key, which the user may not have stored.
+  const names = [...draft.services()].flatMap((each) =>
+    dependsOnPreviousTarget(draft, each, id) ? each.spec.Name : [],
+  );
+  if (names.length > 0)
+    throw precondition(
+      `backup target ${id} has the only backups of ${names.sort().slice(0, 10).join(", ")}${names.length > 10 ? ", …" : ""}: first run "skein backup run SERVICE" for each service, or set the label ${backupLabel.off}=off`,
     );
   rejectUnfinishedRuns(draft, id);
   draft.drop("backupTarget", id);
