@@ -1,5 +1,5 @@
 import { pipeline } from "node:stream/promises";
-import { readChunks } from "../../client/api/api.ts";
+import { readChunks, UnavailableError } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
@@ -38,7 +38,14 @@ export const exportBackup = command({
       target: values.target,
     };
     const content = await api.stream("/skein/v1/backups/export", query, signal);
-    await pipeline(readChunks(content), process.stdout, { end: false });
+    await pipeline(readChunks(content), process.stdout, { end: false }).catch((error: unknown) => {
+      if (!(error instanceof UnavailableError)) throw error;
+      // After the first byte, the daemon can report an error only by closing the connection.
+      const flag = values.backup === undefined ? "" : `--backup ${values.backup} `;
+      throw new CliError(
+        `the export is incomplete, because the backup is damaged or a connection was lost: try again, or test the backup with "skein backup verify ${flag}${service}"`,
+      );
+    });
     return 0;
   },
 });

@@ -262,6 +262,7 @@ secrets: { key: { name: !reset null } }`,
     for (const change of ["skein.standby=30s shop--pr42_db", "skein.schedule.suspend=false shop--pr42_invoices"])
       expect((await run(`service update --detach --label-add ${change}`)).stderr).toContain("a preview has no backups");
     expect((await run("backup run shop--pr42_db")).stderr).toContain("previews have no backups");
+    expect((await run("backup restore --dry-run shop--pr42_db")).stderr).toContain("belongs to a preview");
   });
 
   test("lets previews use a secret that is shared with them, and keeps that secret", async () => {

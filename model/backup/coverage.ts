@@ -37,6 +37,7 @@ export function requireBackupPolicy(view: TargetView, spec: ServiceSpec): Backup
   requireEligibleService(spec, subject);
   const [policy, target] = [parseBackupPolicy(spec), findBackupTarget(view, spec)];
   if (policy !== undefined && target !== undefined) return { ...policy, target };
+  if (findPreview(view, spec.Labels) !== undefined) throw precondition(`${subject}, because it belongs to a preview`);
   throw precondition(`${subject}: an admin can turn them on with "${formatSetupCommand(view)}"`);
 }
 

@@ -41,3 +41,11 @@ test("passes IncludeRecent to the prune of the cluster state only if the request
     [false, true].map((includesRecent) => ({ kind: "pruneClusterBackups", id: "nas", includesRecent })),
   );
 });
+
+test("suggests the original key when the URL has backups with another key", async () => {
+  endpoint.manager.listSnapshots = () => Promise.reject(new Error("wrong password or no key found"));
+  const response = await update({ URL: "/other" });
+  expect(response.status).toBe(400);
+  expect(JSON.stringify(response)).toContain("--key-file");
+  expect(JSON.stringify(response)).not.toContain("--skip-check");
+});

@@ -88,7 +88,12 @@ async function checkTarget(manager: ManagerBackend, target: TargetSettings, sign
       .list({ target, path: clusterRepositoryPath, tags: [], nodeId }, signal);
   } catch (error) {
     if (signal.aborted) throw error;
-    const reason = `failed to read the backup target: ${getErrorMessage(error)}; to save the settings anyway, use --skip-check`;
+    const cause = getErrorMessage(error);
+    // With the wrong key, every backup to an existing repository would fail, so do not suggest skipping the check.
+    const fix = cause.includes("wrong password or no key found")
+      ? "the URL has backups with another encryption key: add a target with that key in --key-file, or use another URL"
+      : "to save the settings anyway, use --skip-check";
+    const reason = `failed to read the backup target: ${cause}; ${fix}`;
     throw new SkeinError("BAD_REQUEST", { reason });
   }
 }
