@@ -281,7 +281,10 @@ test("lists a worker's own directory without sending the password to that worker
   expect((await listWithWarnings()).message).toEqual(warning);
   await setTarget("offsite");
   await until("the new schedule", async () => (await listWithWarnings()).Backups);
-  expect(await listWithWarnings()).toEqual({ Backups: [], Warnings: [warning] });
+  expect(await listWithWarnings()).toEqual({
+    Backups: [],
+    Warnings: [warning, expect.stringContaining("--target offsite")],
+  });
   isWorkerUnreachable = false;
 });
 

@@ -200,7 +200,7 @@ async function listTarget(manager: ManagerBackend, { query, caller, signal }: Ca
   const Backups = listing.backups.map((backup) => toBackupSummary(view, backup, listing));
   const Warnings = [
     describeUnreadNodes(view, listing) ?? describeMissingBackups(view, listing, key),
-    (key !== undefined && describeOtherTargets(view, key, listing.target.id)) || [],
+    (key !== undefined && Backups.length === 0 && describeOtherTargets(view, key, listing.target.id)) || [],
     describeRemovedServices(listing) ?? [],
   ].flat();
   const preview = prune !== null && { Expired: previewPrune(manager, listing, key, prune === "recent") };
