@@ -40,6 +40,8 @@ export interface Feature {
   readonly inspect?: (service: Service) => Partial<ServiceResponse> | undefined;
   /** Returns additional fields for `skein service explain`. */
   readonly explain?: (view: View, service: Service, now: Instant) => Partial<Explanation>;
+  /** Returns a warning for the clients that wait for the service's rollout. */
+  readonly findRolloutWarning?: (view: View, service: ConfiguredService) => string | undefined;
   /** Problems appear in the dashboard, and are sent as alerts. */
   readonly findServiceProblems?: (view: View, service: Service, now: Instant) => readonly Problem[];
   /** Returns the slots whose outage `findServiceProblems` reports, so that one failure causes only one alert. */

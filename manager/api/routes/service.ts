@@ -48,6 +48,8 @@ async function listServices(manager: ReadBackend, { query, minor }: Call): Promi
         view,
         now,
         describeTask: (task) => convertStatus(task, { now }),
+        findWarning: (service) =>
+          features.flatMap(({ findRolloutWarning }) => findRolloutWarning?.(view, service) ?? [])[0],
       })
     : undefined;
   return jsonList(services, (service) => ({

@@ -4,6 +4,7 @@ import { backupStatusRoutes } from "./api/status-routes.ts";
 import { backupTargetRoutes } from "./api/target-routes.ts";
 import { findUnprotectedData } from "./covered-services.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "./problems.ts";
+import { describeFailedBackup } from "./rollout-warning.ts";
 
 /** Backups of volumes, and scheduled backups of the cluster state. */
 export const backups: Feature = {
@@ -11,6 +12,7 @@ export const backups: Feature = {
   createRoutes: () => [...backupTargetRoutes(), ...backupStatusRoutes(), ...rebuildRoutes()],
   createLocalRoutes: localRebuildRoutes,
   findServiceProblems: findServiceBackupProblems,
+  findRolloutWarning: describeFailedBackup,
   problemTables: ["backupSchedule", "backupTarget"],
   findClusterProblems: (view, now) => [
     ...findUnprotectedData(view, now),

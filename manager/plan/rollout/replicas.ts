@@ -13,6 +13,8 @@ export interface RolloutContext {
   readonly now: Instant;
   /** Returns the status that the task list shows. */
   readonly describeTask: (task: Task) => TaskStatus;
+  /** Returns the warning of an optional feature, which all replicas show. */
+  readonly findWarning?: (service: ConfiguredService) => string | undefined;
 }
 
 export interface Replica {
@@ -28,7 +30,7 @@ export function describeReplicas(
   context: RolloutContext,
 ): readonly Replica[] {
   const Warning =
-    describeFailedBackup(service, context.view) ??
+    context.findWarning?.(service) ??
     describeIgnoredSignal(context.view.tasksOfService(service.id), service.spec.TaskTemplate.ContainerSpec);
   const replicas = [...Map.groupBy(tasks, (task) => getReplicaName(service, task, context.view))].flatMap(
     ([name, all]) => {
@@ -49,20 +51,6 @@ export function describeReplicas(
   return replicas.sort(
     (left, right) => left.newest.slot - right.newest.slot || (left.status.Name < right.status.Name ? -1 : 1),
   );
-}
-
-/** The update has announced a backup before the new image, and continues even if that backup fails. */
-function describeFailedBackup({ id, spec, specVersion }: ConfiguredService, view: View): string | undefined {
-  const hasFailedBackup = [...view.backupRuns()].some(
-    ({ service, state, precedes }) =>
-      service?.id === id &&
-      state === "failed" &&
-      precedes?.kind === "update" &&
-      precedes.specVersion === specVersion - 1,
-  );
-  return hasFailedBackup
-    ? `the backup before the new image has failed, and the update continued without it: for the cause, run "skein backup runs ${spec.Name}"`
-    : undefined;
 }
 
 /** Counts the tasks that a stopped service still has, and describes those that cannot stop. One-off tasks keep running. */

@@ -1,10 +1,16 @@
 import { expect, test } from "vitest";
 import { describeReplicas } from "../../../plan/rollout/replicas.ts";
+import { backups } from "../feature.ts";
 import { minuteMs, Simulation } from "./test/simulation.ts";
 
 function listWarnings({ state, service, leader }: Simulation): readonly string[] {
   const describeTask = () => ({ State: "running", Timestamp: "", Message: "", PortStatus: {} }) as const;
-  const replicas = describeReplicas(service, [...state.tasks()], { view: state, now: leader.now, describeTask });
+  const replicas = describeReplicas(service, [...state.tasks()], {
+    view: state,
+    now: leader.now,
+    describeTask,
+    findWarning: (row) => backups.findRolloutWarning?.(state, row),
+  });
   return replicas.flatMap(({ status }) => status.Warning ?? []);
 }
 
