@@ -19,6 +19,8 @@ bootstrap:
     synchronous_mode_strict: true
     # Keep the primary while etcd is down, if all members respond.
     failsafe_mode: true
+    # Otherwise, the primary keeps the WAL for a member that is down for only 30 minutes.
+    slots: { db_1: { type: physical }, db_2: { type: physical }, db_3: { type: physical } }
     postgresql:
       use_pg_rewind: true
       parameters:
@@ -36,6 +38,7 @@ postgresql:
   data_dir: /data/pg
   pgpass: /tmp/pgpass
   use_unix_socket: true
+  remove_data_directory_on_rewind_failure: true
   parameters: { unix_socket_directories: /tmp }
   pg_hba:
     - local all all trust
