@@ -242,6 +242,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         async () => (await import("./volume/import.ts")).importVolume,
       ),
       forget: entry("Abandon a node's copy of a volume", async () => (await import("./volume/select-copy.ts")).forget),
+      reset: entry(
+        "Restart one member of a replicated database with an empty volume",
+        async () => (await import("./volume/reset.ts")).reset,
+      ),
       revert: entry(
         "Return to the data from before a restore or failover",
         async () => (await import("./volume/revert.ts")).revert,

@@ -67,7 +67,11 @@ async function prepareRemoval(
 }
 
 /** Waits until the node has reported the removal, because the copy blocks a move to that node until then. */
-async function removeCopy(context: Context, name: string, query: CopyQuery & { readonly node: string }): Promise<void> {
+export async function removeCopy(
+  context: Context,
+  name: string,
+  query: CopyQuery & { readonly node: string },
+): Promise<void> {
   const { node } = query;
   const fetchCopy = async (): Promise<VolumeCopy | undefined> =>
     (await context.api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node })).find(({ Name }) => Name === name);

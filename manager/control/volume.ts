@@ -37,6 +37,7 @@ import { findReplacements } from "../volume/replica-copies.ts";
 import { applyCopyEvent } from "../volume/transitions.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
+import { hasMembers } from "./reset-member.ts";
 import { storeInventory } from "./volume-report.ts";
 
 export function reportVolumes(
@@ -220,7 +221,9 @@ function abandonCopy(
     const service = draft.service(task.serviceId);
     if (service === undefined || !followsVolumes(service)) continue;
     if (draft.node(copy.nodeId)?.status.state !== "down" && !isDetached(draft, copy)) {
-      const fix = `stop the service first with "skein service stop ${service.spec.Name}"`;
+      const fix = hasMembers(service)
+        ? `to restart only this member with an empty volume, run "skein volume reset ${name} --node ${hostname}"`
+        : `stop the service first with "skein service stop ${service.spec.Name}"`;
       throw precondition(`volume ${name} on ${hostname} is in use by service ${service.spec.Name}: ${fix}`);
     }
     // Stop the task now. Otherwise, if the task's node came back, the planner would keep this task and stop its

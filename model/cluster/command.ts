@@ -179,6 +179,7 @@ export type CoreCommand =
     }
   | { readonly kind: "useVolume"; readonly name: string; readonly nodeId: NodeId; readonly allowEmpty: boolean }
   | { readonly kind: "forgetVolume"; readonly name: string; readonly nodeId: NodeId }
+  | { readonly kind: "resetVolume"; readonly name: string; readonly nodeId: NodeId }
   /** Creates an access grant, or replaces the existing grant with the same name. */
   | { readonly kind: "putGrant"; readonly grant: Omit<Grant, "id" | "meta"> }
   /** With `user`, `id` is one of the user's sessions, and the user's sessions of all other grants end too. */

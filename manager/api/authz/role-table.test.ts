@@ -99,7 +99,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/backups/targets/{}/backup
     POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget  DELETE /skein/v1/volumes/{}
     POST /skein/v1/nodes/{}/remove/preview  GET /skein/v1/volumes/{}/export  POST /skein/v1/volumes/{}/import
-    DELETE /skein/v1/standby-copies/{}
+    DELETE /skein/v1/standby-copies/{}  POST /skein/v1/volumes/{}/reset
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,
 };
 

@@ -1,9 +1,10 @@
 import { respondWithWarningList } from "../../api/command-route.ts";
-import { parseForgetVolume, parseUseVolume } from "../../api/routes/skein/cluster-volume.ts";
+import { parseExistingCopy, parseForgetVolume, parseUseVolume } from "../../api/routes/skein/cluster-volume.ts";
 import { describeTargetNode } from "../audit/describe.ts";
 import { passGate } from "../gate/gate.ts";
 import { listForgottenData, listRewoundData } from "../gate/removals.ts";
 import { recordHostPaths } from "../host-paths.ts";
+import { resetMember } from "../reset-member.ts";
 import { forgetVolume, reportVolumes, useVolume } from "../volume.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
@@ -44,6 +45,20 @@ export const volumeCommands = {
       passGate(losses, { command, holder: "none" });
       return result;
     },
+  },
+  resetVolume: {
+    routes: [
+      {
+        method: "POST",
+        path: "/skein/v1/volumes/:id/reset",
+        role: "admin",
+        parse: parseExistingCopy,
+        respond: respondWithWarningList,
+      },
+    ],
+    access: "admin",
+    audit: { table: "volume", action: "volume reset", getDetails: describeTargetNode },
+    apply: resetMember,
   },
   reportVolumes: { access: "admin", audit: "none", apply: reportVolumes },
   recordHostPaths: { access: "admin", audit: "none", apply: recordHostPaths },

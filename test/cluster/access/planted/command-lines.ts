@@ -32,6 +32,7 @@ export const commandLines: readonly string[] = `
   backup run --detach shop_db, backup ls shop_db, backup export shop_db, backup runs, backup verify --detach shop_db, backup prune --detach shop_db
   backup restore --detach --yes shop_db, backup cancel none, backup password --key-file key stacks/shop, backup target rm spare
   volume export --node $NODE shop_data, volume import --node $NODE --host-path /nonexistent shop_data, volume use --node $NODE shop_data, volume revert --node $NODE shop_data, volume forget --node $NODE shop_data
+  volume reset --yes --node $NODE shop_data
   node update --label-add zone=a $NODE, node promote $NODE, node demote $NODE, node failover $NODE, node rm $NODE
   swarm update --task-history-limit 9, swarm backup cluster.backup, swarm restore --key-file key cluster.backup, swarm resume
   swarm init, swarm join --token none $MANAGER, swarm reconnect, swarm failover, swarm unlock, swarm leave

@@ -1,5 +1,6 @@
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { run } from "../../../../deploy/tools/command.ts";
 import { eventually, lab } from "../../harness/cluster.ts";
 import { Shop, servers } from "./shop.ts";
 
@@ -9,6 +10,11 @@ const shop = new Shop(lab);
 const writers = ["https", ...servers];
 const countOrders = async (stack: string, item: string): Promise<string> =>
   shop.query(await shop.findServer("leader", stack), `select count(*) from orders where item = '${item}'`, stack);
+
+async function isEtcdHealthy(): Promise<boolean> {
+  const script = "docker exec $(docker ps -q -f name=shop_etcd) etcdctl endpoint health --cluster 2>&1";
+  return (await shop.sh("m1", script).catch(() => "")).match(/ is healthy/g)?.length === 3;
+}
 
 beforeAll(async () => {
   await lab.down();
@@ -45,6 +51,47 @@ test("restores the dump into a new set, and all its members receive the data", a
     await expect.poll(() => shop.query(host, sql, "drill"), { timeout: 60_000 }).toBe("1");
   }
   await shop.sh("m1", "skein stack rm --yes drill");
+});
+
+/** The helpers of this file run on m1, so its member must not be the target of a fault. */
+async function findPrimaryBesideM1(): Promise<string> {
+  if ((await shop.findServer("leader")) === "m1") {
+    await shop.sh("m1", "docker restart $(docker ps -q -f 'name=shop_db.[0-9]')");
+    await eventually("another primary", async () => (await shop.findServer("leader").catch(() => "m1")) !== "m1");
+    await shop.waitUntilComplete();
+  }
+  return await shop.findServer("leader");
+}
+
+test.each(["before", "after"])("repairs a primary that returns from a snapshot %s the failover", async (when) => {
+  const host = await findPrimaryBesideM1();
+  const [volumes, snapshot] = [`${lab.host(host).stateDirectory}/docker/volumes/`, `${shop.directory}/snapshot/`];
+  await lab.freeze(host);
+  await run(["rsync", "-a", "--delete", volumes, snapshot]);
+  await lab.thaw(host);
+  await shop.waitForWrites(writers, Date.now() + 5_000);
+  await lab.kill(host);
+  if (when === "after") await shop.waitForWrites(["https", "m1"], Date.now() + 1_000);
+  await run(["rsync", "-a", "--delete", snapshot, volumes]);
+  await lab.start(host);
+  await shop.waitForWrites(writers, Date.now());
+  await shop.waitUntilComplete();
+  await eventually("three healthy members of etcd", isEtcdHealthy);
+  expect((await shop.findLostOrders()).lost).toEqual([]);
+});
+
+test("resets one member, while the others keep running", async () => {
+  const host = await findPrimaryBesideM1();
+  const other = host === "m2" ? "m3" : "m2";
+  const listVolumes = async (node: string): Promise<string> =>
+    (await shop.sh("m1", `skein volume ls -q --node ${node}`)).match(/^shop_(db|etcd)-.*/gm)?.join(" ") ?? "";
+  await expect(shop.sh("m1", `skein volume reset --yes ${await listVolumes(host)} --node ${host}`)).rejects.toThrow(
+    "no other member is the primary",
+  );
+  await shop.sh("m1", `skein volume reset --yes ${await listVolumes(other)} --node ${other}`);
+  await shop.waitUntilComplete();
+  await eventually("three healthy members of etcd", isEtcdHealthy);
+  expect([await shop.findServer("leader"), (await shop.findLostOrders()).lost]).toEqual([host, []]);
 });
 
 test("replaces a server that is lost for good, and loses no order", async () => {
