@@ -33,6 +33,8 @@ export function formatCopyStatus(copy: VolumeCopy): string {
   if (kind === "unconfirmed") return kind;
   if (Tasks.length > 0 || Content === "mounted") return "in use";
   if (kind === "chosen") return kind;
+  // The files from before a restore or a failback may be the only record of some writes.
+  if (Content === "data" && /^[^/]+\.before-[a-z0-9]+$/.test(copy.Name)) return "old copy";
   return Content === "data" ? "available" : Content;
 }
 
