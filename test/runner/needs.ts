@@ -63,6 +63,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "test/docs/getting-started.long.ts": ["Debian mirror", "postgresql", "curl", "restic", "rsync", "haproxy", "age"],
   "test/docs/sops-recipe.long.ts": ["age"],
   "test/e2e/backup/lost-cluster.long.ts": ["Debian mirror", "postgresql", "curl", "restic", "rsync", "haproxy"],
+  "test/e2e/backup/postgres-upgrade.long.ts": ["postgresql", "restic"],
   "test/e2e/databases/brokers/image.ts": ["Debian mirror"],
   "test/e2e/databases/drills/database-drills.long.ts": [
     "Debian mirror",
