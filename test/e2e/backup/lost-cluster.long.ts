@@ -124,6 +124,7 @@ test("gets every row and upload back on three new servers with one command", asy
   const [state, joined, restored, ready] = await Promise.all(steps.map(getSeconds));
   console.log(`$ ${line}\n${command.output}`);
   expect(await command.exitCode).toBe(0);
+  expect(command.output).toContain("shop_web, shop_worker cannot start yet");
   console.log(
     `Skein installed and cluster state restored after ${state} s, hosts joined after ${joined} s, data restored after ${restored} s, command finished after ${ready} s`,
   );
@@ -159,8 +160,40 @@ test("restores the same data with restic alone, for a comparison", async () => {
   console.log(`restic alone restored ${await lab.sh("m1", "du -sm /root/plain | cut -f 1")} MiB in ${seconds} s`);
 });
 
-test("serves the shop after a deploy has built its image again", async () => {
+test("serves the shop after a deploy has built its image again, and protects the data again", async () => {
   await run(deployShop);
   await expect.poll(() => lab.sh("client", curlShop), polling).toContain("shipped");
   expect(await run(`${curlShop} --data item=book`)).toMatch(/^{"id":\d+}$/);
+  await run("skein backup run blog; skein backup run shop; skein backup verify shop_db");
+  expect(await run("skein backup ls")).not.toContain("suspended");
+  const standbys = "curl -fsS --unix-socket /run/skein/skein.sock http://localhost/skein/v1/standbys";
+  await expect.poll(() => lab.sh("m1", standbys), polling).toContain("CapturedAt");
+  await run("skein doctor");
+});
+
+test("restores a primary and skips a cache in a drill on one server, and starts no application", async () => {
+  const db = {
+    image: "postgres:17",
+    environment: { POSTGRES_PASSWORD_FILE: "/etc/group" },
+    volumes: ["db:/var/lib/postgresql/data"],
+    "x-skein": { primary: { tcp: 5432 }, backup: { command: "pg_dump -U postgres", "restore-command": psql } },
+  };
+  const cache = { image: "wordpress:6", volumes: ["cache:/var/www/html"], "x-skein": { backup: "off" } };
+  writeFileSync(`${lab.home}/crm.yml`, JSON.stringify({ services: { db, cache }, volumes: { db: {}, cache: {} } }));
+  await run("skein stack deploy --resolve-image never -c crm.yml crm");
+  await exec("crm_db", psql, "create table leads as select 'Ada' as name");
+  await run("skein backup run crm_db; skein backup run --cluster --target offsite");
+  await Promise.all(servers.map((host) => lab.destroy(host)));
+  await lab.install("m1", imageCommand);
+  await lab.sh("m1", loadScript);
+
+  const output = await run(
+    `skein machine init --name drill --restore ${target} --key-file backup.key ${credentials} root@m1`,
+  );
+  expect(output).toContain("volume crm_cache has no backups, and starts empty");
+  await expect.poll(() => lab.sh("m1", "docker ps --quiet"), polling).toBe("");
+  expect(await lab.sh("m1", "docker events --since 0 --until 0s --filter event=start")).not.toMatch(/blog_|shop_/);
+  await run("skein service start crm_db shop_db");
+  await expect.poll(() => exec("crm_db", psql, "table leads"), polling).toBe("Ada");
+  expect(await exec("shop_db", psql, "select count(*) from orders")).toBe(`${orders + 1}`);
 });
