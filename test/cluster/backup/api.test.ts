@@ -265,6 +265,8 @@ test("lists a worker's own directory without sending the password to that worker
   await waitForPruning();
   expect([(await list("offsite")).length, await list("local"), workerListings]).toEqual([1, [], []]);
   await setTarget("local");
+  for (const action of ["restore", "verify"])
+    expect((await post(`/services/shop_db/${action}`, {})).body.message).toContain('pass "--target offsite"');
   const [id] = (await post("/services/shop_db/backup")).body.Runs;
   const { Hostname } = await waitForRun(id);
   await waitForPruning();

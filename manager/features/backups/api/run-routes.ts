@@ -32,6 +32,7 @@ import { followsVolumes } from "../../../volume/copies.ts";
 import { findLastNode } from "../../../volume/slot-data.ts";
 import { findRunNode } from "../backup-job.ts";
 import { findAutomaticTarget } from "../control/backup-first.ts";
+import { describeOtherTargets } from "../previous-targets.ts";
 import { planLoadJob, rejectMemberRecovery, requirePrimaryTask, selectBackupSlots } from "../primary.ts";
 import {
   checkDestination,
@@ -214,6 +215,8 @@ function selectBackup(
   if (backup !== undefined && key === undefined) return backup;
   const missingBackup = backup === undefined && from === Name && describeMissingBackup(view, listing, replica);
   if (missingBackup) throw precondition(missingBackup);
+  const otherTargets = backup === undefined && describeOtherTargets(view, from, target.id);
+  if (otherTargets) throw precondition(`target ${target.id} has no such backup of ${from}: ${otherTargets}`);
   const removedRuns = listBackupRuns(view).filter(
     (run) => run.target === target.id && !hasService(view, run.service?.name ?? ""),
   );
