@@ -2,7 +2,10 @@ import { commands } from "./commands.ts";
 import { formatColumns } from "./help.ts";
 
 const sections: readonly (readonly [title: string, names: readonly string[]])[] = [
-  ["Applications", ["stack", "service", "image", "network", "route", "ingress", "top", "port-forward", "dashboard"]],
+  [
+    "Applications",
+    ["stack", "service", "exec", "logs", "image", "network", "route", "ingress", "top", "port-forward", "dashboard"],
+  ],
   ["Data", ["volume", "backup", "secret", "config"]],
   ["Servers", ["machine", "node", "swarm", "doctor", "alert", "takeover", "info"]],
   ["Access", ["login", "logout", "access", "audit", "context"]],

@@ -1,17 +1,4 @@
-import {
-  close,
-  fdatasync,
-  fstat,
-  fsync,
-  ftruncate,
-  mkdir,
-  open,
-  read,
-  readdir,
-  rename,
-  unlink,
-  write,
-} from "node:fs";
+import { close, fdatasync, fstat, fsync, ftruncate, mkdir, open, read, readdir, rename, unlink, write } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
