@@ -1,10 +1,12 @@
 import type { Api } from "../../client/api/api.ts";
+import { withProjectData } from "../../client/compose/convert/adopted-project.ts";
 import { convertLocalMounts, listLocalMounts } from "../../client/compose/convert/local-mounts.ts";
 import { checkStack } from "../../client/compose/convert/validate-stack.ts";
 import type { LoadResult } from "../../client/compose/load/loader.ts";
 import { listVariableUses } from "../../client/compose/load/variable-uses.ts";
 import type { Compose } from "../../client/compose/schema/compose-file.ts";
 import { CliError } from "../../client/error.ts";
+import { type AdoptedProject, findComposeProject } from "../../client/stack/compose-project.ts";
 import { deployStack } from "../../client/stack/deploy-stack.ts";
 import { findNodePaths, readMountState } from "../../client/stack/mount-state.ts";
 import type { StackRequest } from "../../client/stack/request.ts";
@@ -29,6 +31,9 @@ const flags = {
   atomic: boolFlag(
     "If the deploy fails, roll the stack back to what was running before (default true, unless the failed service has another failure action)",
   ),
+  "compose-project": stringFlag(
+    'The Docker Compose project that a new stack takes over, as NAME or NAME@NODE, or "none" (default: the project that runs this file)',
+  ),
   "no-build": boolFlag("Do not build images; use previously pushed images or pull them from a registry"),
   prune: boolFlag("Remove services, networks, secrets and configs that are no longer referenced"),
   "resolve-image": stringFlag(
@@ -46,7 +51,8 @@ export const deploy = command({
     "By default, it reads compose.yaml (or compose.yml, docker-compose.yaml, docker-compose.yml) and its .override file from " +
     "the current directory. STACK defaults to the file's top-level name. Environment variables come from the shell and from the .env file next to the Compose " +
     "file. If the file is unchanged, nothing is restarted except failed jobs. If the content of a secret or config has changed, the services that " +
-    "use it are updated. Files and small read-only directories that are mounted with a relative path are uploaded as configs. Services with a build section are built with your local Docker Engine, pushed into the cluster and deployed by digest.",
+    "use it are updated. Files and small read-only directories that are mounted with a relative path are uploaded as configs. Services with a build section are built with your local Docker Engine, pushed into the cluster and deployed by digest. " +
+    "If Docker Compose runs the same file on a node, the first deploy takes over that project with its data, after a confirmation.",
   examples: [
     ["skein stack deploy -c compose.yml shop", "Deploy a stack and wait for it to converge"],
     [
@@ -77,16 +83,32 @@ async function runDeploy(
     throw new CliError(`invalid option ${values["resolve-image"]} for flag --resolve-image`);
   }
   const preview = toPreviewOptions(values);
+  // Errors in the files come before errors of the daemon, which the requests below report again.
+  let search: Promise<AdoptedProject | undefined> | undefined;
   const files = await loadFiles(context, values, {
     stack: input,
     preview: values.preview,
     onRead: (texts, variables) => {
       attempt.stack ??= findStackName(texts, variables);
     },
+    isFromCompose: (loaded) => {
+      const name = input ?? loaded.compose.name;
+      search =
+        name === undefined ? undefined : findComposeProject(context.api, loaded, name, values["compose-project"]);
+      return Promise.resolve(search).then(Boolean, () => false);
+    },
   });
   const stack = input === undefined || preview !== undefined ? getStackName(files.compose) : input;
   attempt.stack = stack;
-  const loaded = await resolveLocalMounts(context, files, stack);
+  if (preview !== undefined && values["compose-project"] !== undefined)
+    throw new CliError("--compose-project cannot be combined with --preview, because a preview has its own data");
+  const [found] = await Promise.allSettled([search]);
+  if (found.status === "rejected" && listLocalMounts(files.compose).length > 0) {
+    await requireManager(context.api, stack);
+    throw found.reason;
+  }
+  const adopted = found.status === "fulfilled" ? found.value : undefined;
+  const loaded = await resolveLocalMounts(context, files, stack, adopted);
   const { compose, disabled, warnings } = loaded;
   for (const note of loaded.notes) context.terminal.warn(`note: ${note}\n`);
   for (const warning of warnings) context.terminal.warn(`warning: ${warning}\n`);
@@ -105,6 +127,7 @@ async function runDeploy(
     throw new CliError(
       "--dry-run requires the deploy role, because the view role cannot read some of the values that a dry run compares",
     );
+  if (found.status === "rejected") throw found.reason;
   const previews = preview && (await import("./preview-deploy.ts"));
   if (preview && values["dry-run"] !== true) await previews?.reservePreview(context, stack, preview);
   const builds = await buildImages(context, loaded, {
@@ -123,6 +146,7 @@ async function runDeploy(
     plan,
     options: values,
     ...(preview && { preview }),
+    ...(adopted?.isNew === true && { takeover: adopted.project }),
     builtImages: builds,
     onAccepted: (revision: number | undefined) => {
       attempt.revision = revision;
@@ -152,13 +176,21 @@ function getStackName({ name }: Compose): string {
   return name;
 }
 
-async function resolveLocalMounts({ api }: Context, loaded: LoadResult, stack: string): Promise<LoadResult> {
-  const mounts = listLocalMounts(loaded.compose);
-  if (mounts.length === 0) return loaded;
+async function resolveLocalMounts(
+  { api }: Context,
+  files: LoadResult,
+  stack: string,
+  adopted: AdoptedProject | undefined,
+): Promise<LoadResult> {
+  const mounts = listLocalMounts(files.compose);
+  if (mounts.length === 0 && adopted === undefined) return files;
   await requireManager(api, stack);
-  const nodePaths = await findNodePaths(api, mounts);
+  const [nodePaths, project] = [await findNodePaths(api, mounts), openProjectFiles(files.directory)];
+  const loaded = adopted
+    ? withProjectData(files, { stack, project: adopted.project, files: project, nodePaths })
+    : files;
   const state = { ...(await readMountState(api, stack)), nodePaths };
-  return convertLocalMounts(loaded, { stack, state, project: openProjectFiles(loaded.directory) });
+  return convertLocalMounts(loaded, { stack, state, project });
 }
 
 async function requireManager(api: Api, stack: string): Promise<void> {

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { getPreviewStack, previewFileName } from "../../base/preview.ts";
 import { parseDotenv } from "../../client/compose/load/dotenv.ts";
-import { type LoadResult, loadCompose } from "../../client/compose/load/loader.ts";
+import { type ComposeInput, type LoadResult, loadCompose } from "../../client/compose/load/loader.ts";
 import { createParseBudget } from "../../client/compose/load/parse-budget.ts";
 import type { Variables } from "../../client/compose/source-location.ts";
 import { CliError } from "../../client/error.ts";
@@ -37,13 +37,15 @@ interface LoadOptions {
   readonly preview?: string | undefined;
   /** Called before the files are parsed. */
   readonly onRead?: (texts: readonly string[], variables: Variables) => void;
+  /** Returns whether Docker Compose has run these files. Their env files then keep the meaning that they had there. */
+  readonly isFromCompose?: (loaded: LoadResult) => Promise<boolean>;
 }
 
 /** Loads compose files and the files that they reference. The shell's environment overrides .env and --env-file. */
 export async function loadFiles(
   context: FileContext,
   values: FlagValues<typeof composeFlags>,
-  { stack, skipInterpolation = false, preview, onRead }: LoadOptions = {},
+  { stack, skipInterpolation = false, preview, onRead, isFromCompose }: LoadOptions = {},
 ): Promise<LoadResult> {
   const { directory } = context;
   const input = values["compose-file"].flatMap((name) => name.split(",")).filter((name) => name !== "");
@@ -79,13 +81,39 @@ export async function loadFiles(
     defersUnsupportedKeys: !skipInterpolation,
     warnings,
   };
-  if (preview === undefined) return loadCompose(request);
+  if (preview === undefined) return isFromCompose ? loadForOrigin(request, isFromCompose) : loadCompose(request);
   const parent = stack ?? loadCompose({ ...request, warnings: [] }).compose.name;
   // The caller reports a missing name.
   if (parent === undefined) return loadCompose(request);
   const name = getPreviewStack(parent, preview);
   const loaded = loadCompose({ ...request, stack: name });
   return { ...loaded, compose: { ...loaded.compose, name } };
+}
+
+/** Finding a Compose project needs the services of the files, so the files may be loaded twice. */
+async function loadForOrigin(
+  input: ComposeInput,
+  isFromCompose: (loaded: LoadResult) => Promise<boolean>,
+): Promise<LoadResult> {
+  // A referenced file may be a pipe, which can be read only once.
+  const texts = new Map<string, string | undefined>();
+  const readOnce = (path: string): string | undefined =>
+    (texts.has(path) ? texts : texts.set(path, input.readText(path))).get(path);
+  const load = (options: Partial<ComposeInput>): LoadResult | CliError => {
+    try {
+      return loadCompose({ ...input, readText: readOnce, ...options });
+    } catch (error) {
+      if (error instanceof CliError) return error;
+      throw error;
+    }
+  };
+  let result = load({});
+  const asCompose = result instanceof CliError ? load({ envFileFormat: "compose" }) : undefined;
+  const readable = asCompose ?? result;
+  if (!(readable instanceof CliError) && (await isFromCompose(readable)))
+    result = asCompose ?? load({ envFileFormat: "compose" });
+  if (result instanceof CliError) throw result;
+  return result;
 }
 
 /** Appends the preview file, if the project has one and the command does not name it. */

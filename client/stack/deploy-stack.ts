@@ -1,4 +1,5 @@
 import type { ClientContext } from "../context.ts";
+import { reportUndo } from "./compose-project.ts";
 import { followRevision } from "./follow.ts";
 import { prepareDeployment } from "./prepare.ts";
 import type { StackRequest } from "./request.ts";
@@ -13,5 +14,8 @@ export async function deployStack(context: ClientContext, request: StackRequest)
   const deployment = await prepareDeployment(context, request);
   const response = await submitDeployment(context, deployment);
   request.onAccepted?.(response.Revision);
-  return followRevision(context, { stack, options, disabled, isNewStack: deployment.existing.length === 0 }, response);
+  const subject = { stack, options, disabled, isNewStack: deployment.existing.length === 0 };
+  const exitCode = await followRevision(context, subject, response);
+  if (exitCode !== 0 && request.takeover !== undefined && options.detach !== true) await reportUndo(context, stack);
+  return exitCode;
 }

@@ -3,6 +3,7 @@ import { type PinResult, pinImage, withImage } from "../api/image.ts";
 import type { TaskSpec } from "../api/service-spec.ts";
 import { imageLabel } from "../compose/convert/stack-plan.ts";
 import { withTag } from "../text/image.ts";
+import { findProjectDigest } from "./compose-project.ts";
 import type { FileService, StackRequest } from "./request.ts";
 
 const maxParallelLookups = 8;
@@ -32,7 +33,7 @@ export async function resolveImages(
     const built = request.builtImages?.get(getImage(service));
     if (built !== undefined) return copyImage(task, withImage(task, built));
     if (needsLookup(request, service)) return copyImage(task, results.get(getImage(service))?.task ?? task);
-    const Image = withTag(findDeployedImage(service) ?? getImage(service));
+    const Image = withTag(findProjectImage(request, service) ?? findDeployedImage(service) ?? getImage(service));
     return { ...task, ContainerSpec: { ...task.ContainerSpec, Image } };
   };
   return {
@@ -51,10 +52,16 @@ function getImage({ spec }: FileService): string {
 }
 
 /** --resolve-image applies only to images from registries. A built image is always deployed by digest. */
-function needsLookup({ options, builtImages }: StackRequest, service: FileService): boolean {
-  if (builtImages?.has(getImage(service)) === true) return false;
+function needsLookup(request: StackRequest, service: FileService): boolean {
+  const { options, builtImages } = request;
+  if (builtImages?.has(getImage(service)) === true || findProjectImage(request, service) !== undefined) return false;
   const mode = options["resolve-image"] ?? "always";
   return mode === "always" || (mode === "changed" && findDeployedImage(service) === undefined);
+}
+
+function findProjectImage({ takeover }: StackRequest, service: FileService): string | undefined {
+  const digest = takeover?.IsRunning === true ? findProjectDigest(takeover, getImage(service)) : undefined;
+  return digest && `${getImage(service)}@${digest}`;
 }
 
 /** Returns the service's current image, unless the file names another image than in the previous deploy. */

@@ -6,10 +6,17 @@ import { type NetworkRequest, namespaceLabel, type StackPlan } from "../compose/
 import { CliError } from "../error.ts";
 import { escapeLine } from "../text/escape.ts";
 
-export async function checkExternalNetworks(api: Api, plan: StackPlan): Promise<void> {
+export async function checkExternalNetworks(api: Api, plan: StackPlan, isTakeover: boolean): Promise<void> {
   for (const name of plan.externalNetworks.filter((name) => !["bridge", "host", "none", "default"].includes(name))) {
     const network = await findNetwork(api, name);
     const subject = `${plan.networkLocations?.[name] ?? ""} network "${name}"`.trimStart();
+    // The project's node has the network, and other projects, such as a proxy, reach the containers through it.
+    if (isTakeover && network?.Scope !== "swarm") {
+      const overlay = `${name}-overlay`;
+      throw new CliError(
+        `${subject} is declared as external, but tasks cannot join a network of a single Docker Engine: run "skein network create --attachable ${overlay}", add ${overlay} to the other projects that use ${name}, and set "name: ${overlay}" for this network`,
+      );
+    }
     if (network === undefined) {
       throw new CliError(
         `${subject} is declared as external, but could not be found. You need to create a swarm-scoped network before the stack is deployed: run "skein network create --driver overlay ${name}", or remove "external"`,

@@ -21,7 +21,7 @@ import { enforceStrict } from "./warnings.ts";
 export async function prepareDeployment({ api, terminal }: ClientContext, request: StackRequest): Promise<Deployment> {
   const { stack, compose, plan, options } = request;
   // The managers check the networks of a preview, and name the edit that isolates it.
-  if (request.preview === undefined) await checkExternalNetworks(api, plan);
+  if (request.preview === undefined) await checkExternalNetworks(api, plan, request.takeover !== undefined);
   await rejectNetworkChanges(api, stack, plan.networks);
   await rejectOtherSpelling(api, request);
   const existing = await listStackServices(api, stack);

@@ -9,6 +9,7 @@ import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { waitFor } from "../wait.ts";
 import { findPreview, getPreviewPath, mayBePreview } from "./previews.ts";
+import { getStackPath } from "./revisions.ts";
 
 /** The maximum number of attempts to remove the stack's objects. */
 const maxRounds = 3;
@@ -119,12 +120,13 @@ async function removeAll(
   return failures;
 }
 
-/** Waits until all tasks of a removed stack have stopped. */
-export function waitForTasks(context: ClientContext, stack: string): Promise<void> {
+/** Waits until all tasks of a removed stack have stopped, and the engines no longer have its networks. */
+export async function waitForTasks(context: ClientContext, stack: string): Promise<void> {
   const terminalStates = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
   const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
-  return waitFor(context, async () => {
+  await waitFor(context, async () => {
     const tasks = await context.api.get<readonly Task[]>("/tasks", { filters });
     return tasks.every((task) => terminalStates.includes(task.Status.State)) ? { done: { result: undefined } } : {};
   });
+  await ignoreNotFound(context.api.post(`${getStackPath(stack)}/cleanup`));
 }

@@ -1,6 +1,11 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { VariableState } from "../../model/labels/variables.ts";
-import type { messageLengthMax, StackDeployRequest, StackRollbackRequest } from "../../model/stack/api.ts";
+import type {
+  ComposeProjectSummary,
+  messageLengthMax,
+  StackDeployRequest,
+  StackRollbackRequest,
+} from "../../model/stack/api.ts";
 import type { PreviewOptions } from "../../model/stack/preview.ts";
 import type { PinnedImage } from "../api/image.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
@@ -44,6 +49,8 @@ export interface StackRequest extends Review {
   };
   /** Set if the stack is deployed as a preview. */
   readonly preview?: PreviewOptions;
+  /** The project of Docker Compose that this deploy takes over. */
+  readonly takeover?: ComposeProjectSummary;
   /** The images that this deploy has built, keyed by normalized name. */
   readonly builtImages?: ReadonlyMap<string, BuiltImage>;
   /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
@@ -76,7 +83,7 @@ export interface Deployment extends StackRequest {
 export type DeployBody = StackDeployRequest<ServiceSpec, NetworkRequest>;
 
 export function toDeployBody(deployment: Deployment): DeployBody {
-  const { stack, compose, plan, options, services, disabled } = deployment;
+  const { stack, compose, plan, options, services, disabled, takeover } = deployment;
   const listExternal = (kind: "networks" | "secrets" | "configs"): readonly string[] =>
     Object.entries(compose[kind] ?? {}).flatMap(([key, object]) =>
       isExternal(object ?? {}) ? [getObjectName(stack, key, object)] : [],
@@ -106,6 +113,7 @@ export function toDeployBody(deployment: Deployment): DeployBody {
     },
     ...(StackNames !== undefined && { StackNames }),
     ...(deployment.preview && { Preview: deployment.preview }),
+    ...(takeover && { Takeover: { Project: takeover.Name, NodeID: takeover.NodeID } }),
   };
 }
 

@@ -1,5 +1,5 @@
 import { invalid, SkeinError } from "../../base/error.ts";
-import type { ServiceId } from "../../base/id.ts";
+import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { proxyPorts } from "../../model/http/claims.ts";
 import { takePortsLabel } from "../../model/labels/service.ts";
@@ -10,6 +10,7 @@ import type { Node } from "../../model/node/node.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
+import { findPendingTakeover } from "../../model/stack/compose-takeover.ts";
 import { findPreview } from "../../model/stack/preview.ts";
 import { portKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
@@ -30,9 +31,13 @@ export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Serv
   const currentPortKeys = new Set(own && getRequestedService(own).spec.EndpointSpec?.Ports?.map(portKey));
   const newPorts = published.filter((port) => !currentPortKeys.has(portKey(port)));
   const nodes = newPorts.length === 0 ? [] : [...view.nodes()];
+  // The containers of a Compose project stop before the services that replace them are created.
+  const takeover = newPorts.length === 0 ? undefined : findPendingTakeover(view, spec);
+  const handedOver = new Set(takeover?.project.containers.flatMap((container) => container.ports));
   for (const port of newPorts) {
+    const others = nodes.filter(({ id }) => id !== takeover?.nodeId || !handedOver.has(port.PublishedPort ?? 0));
     rejectClusterPort(port, nodes, view.cluster());
-    if (spec.Labels[takePortsLabel] !== "true") rejectHostListeners(port, nodes);
+    if (spec.Labels[takePortsLabel] !== "true") rejectHostListeners(port, others);
   }
   const [shared] = listSharedPorts(view, spec, own?.id);
   if (shared === undefined) return;
@@ -134,18 +139,31 @@ function rejectClusterPort(
     throw invalid(`port '${PublishedPort}' is reserved for cluster communication: publish a different port`);
 }
 
+export class HostListenerError extends SkeinError<"INVALID"> {
+  readonly port: number;
+  readonly nodeIds: readonly NodeId[];
+  constructor(port: number, nodeIds: readonly NodeId[], reason: string) {
+    super("INVALID", { reason });
+    this.port = port;
+    this.nodeIds = nodeIds;
+  }
+}
+
 /**
  * Rejects ports that host processes listen on. For example, publishing port 22 would block SSH access to all nodes at
  * once.
  */
 function rejectHostListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortConfig, nodes: readonly Node[]): void {
   if (Protocol !== "tcp" || PublishMode !== "ingress") return;
-  const names = nodes.filter((node) => isListening(node, PublishedPort)).map(getHostname);
+  const listening = nodes.filter((node) => isListening(node, PublishedPort));
+  const names = listening.map(getHostname);
   if (names.length === 0) return;
   const shown = names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
-  throw invalid(
+  throw new HostListenerError(
+    PublishedPort,
+    listening.map(({ id }) => id),
     `port '${PublishedPort}' is in use by a host process on ${shown}, and that process would stop receiving connections: ` +
-      `publish a different port, stop the process (nodes check every 20 seconds), or set the label ${takePortsLabel}=true`,
+      `publish a different port, stop the process, or set the label ${takePortsLabel}=true`,
   );
 }
 

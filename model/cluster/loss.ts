@@ -11,7 +11,8 @@ export type LossKind =
   | "backups"
   | "standby"
   | "variable"
-  | "setting";
+  | "setting"
+  | "compose";
 
 /** Something that a write would give up. The leader refuses the write unless the client accepts the loss. */
 export interface Loss {

@@ -1,6 +1,7 @@
 /**
  * Network label that `skein takeover` sets. The value is the ID of the Docker Swarm network with the same name. Both
  * networks exist until the takeover is finished, so each Docker Engine creates Skein's network under a different name.
+ * A deploy that takes over a project of Docker Compose sets the label for the same reason, with the project's name.
  */
 export const takeoverLabel = "skein.takeover";
 

@@ -11,7 +11,7 @@ export function describeOperations(view: OperationView, service: Service): reado
     const { kind, name, id, slot } = operation;
     const others = operations.filter((other) => other !== operation);
     const blocker =
-      kind === "canary" || kind === "pausedUpdate" || !hasStepThatMayWait(operation)
+      kind === "canary" || kind === "pausedUpdate" || kind === "takeover" || !hasStepThatMayWait(operation)
         ? undefined
         : getBlocker(
             findConflict(view, others, { kind, ...(id !== undefined && { id }), ...(slot !== undefined && { slot }) }),

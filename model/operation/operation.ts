@@ -8,6 +8,7 @@ import { releaseLabels } from "../release/release-command.ts";
 import { findSlotHold } from "../service/hold.ts";
 import type { Service } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { isSwitching } from "../stack/compose-takeover.ts";
 import { findUnfinishedRevision } from "../stack/stack.ts";
 import { isCommand } from "../task/role.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../task/task.ts";
@@ -30,7 +31,9 @@ export type OperationKind =
   /** An unfinished revision of the service's stack. */
   | "deploy"
   /** A stop, start or restart of the service's stack. */
-  | "stackAction";
+  | "stackAction"
+  /** A deploy that starts the containers of a Compose project again if it fails. These need the data on their node. */
+  | "takeover";
 
 /**
  * Work on a service that takes time. Operations are derived from the stored service, tasks, switches and runs. They are
@@ -105,7 +108,15 @@ export function listOperations(view: OperationView, service: Service): readonly 
 function listDeploys(view: OperationView, { spec }: Service): readonly Operation[] {
   const stack = spec.Labels[stackLabel];
   const revision = stack === undefined ? undefined : findUnfinishedRevision(view.stack(stack));
-  if (revision === undefined) return [];
+  if (stack === undefined || revision === undefined) return [];
+  if (isSwitching(view.stack(stack)?.takeover))
+    return [
+      {
+        kind: "takeover",
+        name: `the takeover of a Compose project by stack ${stack}`,
+        cancelCommand: `skein stack rm ${stack}`,
+      },
+    ];
   const name = `the ${revision.kind} of stack ${stack} (revision ${revision.number})`;
   return [{ kind: "deploy", name, ...(revision.state === "paused" && { waitingFor: "a canary needs promotion" }) }];
 }

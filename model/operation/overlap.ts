@@ -40,20 +40,20 @@ export type Decision = "run" | "cancel" | "wait" | "reject";
 
 // biome-ignore format: a table
 export const overlap: Readonly<Record<RequestKind, Readonly<Record<OperationKind, Decision>>>> = {
-  update:          { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel", stackAction: "run" },
-  release:         { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel", stackAction: "run" },
-  automaticUpdate: { update: "wait",   release: "wait",   canary: "wait",   pausedUpdate: "cancel", move: "wait",   backup: "wait",   restore: "wait",   run: "run",    deploy: "wait",   stackAction: "wait" },
-  rebalance:       { update: "reject", release: "reject", canary: "reject", pausedUpdate: "reject", move: "reject", backup: "reject", restore: "reject", run: "run",    deploy: "run",    stackAction: "run" },
-  scale:           { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "run",    backup: "run",    restore: "run",    run: "run",    deploy: "run",    stackAction: "run" },
-  remove:          { update: "cancel", release: "cancel", canary: "cancel", pausedUpdate: "cancel", move: "cancel", backup: "cancel", restore: "cancel", run: "cancel", deploy: "cancel", stackAction: "run" },
-  move:            { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait",   deploy: "run",    stackAction: "run" },
-  backup:          { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "run",    backup: "reject", restore: "wait",   run: "wait",   deploy: "run",    stackAction: "run" },
-  restore:         { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait",   deploy: "run",    stackAction: "run" },
-  recover:         { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait",   deploy: "run",    stackAction: "run" },
-  refresh:         { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "wait",   backup: "run",    restore: "wait",   run: "run",    deploy: "run",    stackAction: "run" },
-  run:             { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "run",    deploy: "run",    stackAction: "run" },
-  deploy:          { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel", stackAction: "cancel" },
-  stackAction:     { update: "run",    release: "cancel", canary: "run",    pausedUpdate: "run",    move: "run",    backup: "run",    restore: "run",    run: "run",    deploy: "run",    stackAction: "cancel" },
+  update:          { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel", stackAction: "run",    takeover: "cancel" },
+  release:         { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel", stackAction: "run",    takeover: "cancel" },
+  automaticUpdate: { update: "wait",   release: "wait",   canary: "wait",   pausedUpdate: "cancel", move: "wait",   backup: "wait",   restore: "wait",   run: "run",    deploy: "wait",   stackAction: "wait",   takeover: "wait" },
+  rebalance:       { update: "reject", release: "reject", canary: "reject", pausedUpdate: "reject", move: "reject", backup: "reject", restore: "reject", run: "run",    deploy: "run",    stackAction: "run",    takeover: "run" },
+  scale:           { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "run",    backup: "run",    restore: "run",    run: "run",    deploy: "run",    stackAction: "run",    takeover: "run" },
+  remove:          { update: "cancel", release: "cancel", canary: "cancel", pausedUpdate: "cancel", move: "cancel", backup: "cancel", restore: "cancel", run: "cancel", deploy: "cancel", stackAction: "run",    takeover: "cancel" },
+  move:            { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait",   deploy: "run",    stackAction: "run",    takeover: "reject" },
+  backup:          { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "run",    backup: "reject", restore: "wait",   run: "wait",   deploy: "run",    stackAction: "run",    takeover: "run" },
+  restore:         { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait",   deploy: "run",    stackAction: "run",    takeover: "reject" },
+  recover:         { update: "run",    release: "wait",   canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "wait",   deploy: "run",    stackAction: "run",    takeover: "reject" },
+  refresh:         { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "wait",   backup: "run",    restore: "wait",   run: "run",    deploy: "run",    stackAction: "run",    takeover: "run" },
+  run:             { update: "run",    release: "run",    canary: "run",    pausedUpdate: "run",    move: "reject", backup: "wait",   restore: "reject", run: "run",    deploy: "run",    stackAction: "run",    takeover: "run" },
+  deploy:          { update: "cancel", release: "wait",   canary: "cancel", pausedUpdate: "cancel", move: "run",    backup: "wait",   restore: "wait",   run: "run",    deploy: "cancel", stackAction: "cancel", takeover: "reject" },
+  stackAction:     { update: "run",    release: "cancel", canary: "run",    pausedUpdate: "run",    move: "run",    backup: "run",    restore: "run",    run: "run",    deploy: "run",    stackAction: "cancel", takeover: "run" },
 };
 
 export interface Request {

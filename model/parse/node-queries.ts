@@ -20,6 +20,7 @@ import type { DaemonLogReply, DaemonLogRequest } from "../logs/daemon-log.ts";
 import type { DoctorStep, ProbeResult } from "../network/doctor.ts";
 import type { ChannelQuery } from "../node/channel.ts";
 import { NodeQuery } from "../node/query.ts";
+import type { ComposeProject, TakeoverOperation, UnusedComposeVolume } from "../stack/compose-takeover.ts";
 import type { DrainRequest, ProxyDrainRequest } from "../task/drain.ts";
 import type { CurrentUsage, HistoricalUsage } from "../usage/usage.ts";
 import type { MarkRequest } from "../volume/mark.ts";
@@ -29,6 +30,7 @@ import type { RestorePoint } from "../volume/restore-point.ts";
 import type { StorageReport } from "../volume/standby-protocol.ts";
 import { parseDirectoryInfo, parseFilesReply } from "./backup/directory.ts";
 import { parseJobReport, parseSnapshotList } from "./backup/messages.ts";
+import { parseComposeProjects, parseUnusedComposeVolumes } from "./compose-message.ts";
 import { parseClockReply, parseProbeResults } from "./doctor-message.ts";
 import { parseImageStoreReport } from "./image-message.ts";
 import { parseArchivedLogs, parseDaemonLog, parseHealthOutput } from "./log-message.ts";
@@ -158,3 +160,24 @@ export const backupFilesQuery = new NodeQuery<FilesQuery, FilesReply>("backupFil
 
 /** Returns those of the host paths that are local directories with files. */
 export const filledPathsQuery = new NodeQuery<readonly string[], readonly string[]>("filled-paths", parseStrings);
+
+export const composeProjectsQuery = new NodeQuery<null, readonly ComposeProject[]>(
+  "compose-projects",
+  parseComposeProjects,
+);
+/** Takes the keys of volumes in a compose file. */
+export const composeVolumesQuery = new NodeQuery<readonly string[], readonly UnusedComposeVolume[]>(
+  "compose-volumes",
+  parseUnusedComposeVolumes,
+);
+export const composeTakeoverQuery = new NodeQuery<TakeoverOperation, readonly string[]>(
+  "compose-takeover",
+  parseStrings,
+);
+/** Takes `NodeDescription.listening`. The node removes the released ports from its description, and returns the other ports. */
+export const listeningPortsQuery = new NodeQuery<readonly number[], readonly number[], ReadonlySet<unknown>>(
+  "listening-ports",
+  (json) => new Set([json].flat()),
+);
+/** The node replies once it has removed the networks that no task needs. */
+export const cleanUpQuery = new NodeQuery<null, void>("clean-up", ignoreReply);

@@ -3,6 +3,7 @@ import type { Loss } from "../cluster/loss.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import type { TakeoverPhase } from "./compose-takeover.ts";
 import type { PreviewOptions } from "./preview.ts";
 
 /*
@@ -12,6 +13,8 @@ import type { PreviewOptions } from "./preview.ts";
  *   POST /parts                StackContent         -> StackPartResponse
  *   POST /rollback             StackRollbackRequest -> StackDeployResponse
  *   POST /stop, /start, /restart                    -> warnings
+ *   POST /cleanup
+ *   GET  /compose                                   -> StackComposeStatus
  *   GET  /status                                    -> StackStatus
  *   GET  /revisions                                 -> StackRevisionSummary[], oldest first
  *   GET  /revisions/{number}                        -> StackRevisionDetails
@@ -68,6 +71,8 @@ export interface StackDeployRequest<Spec = unknown, Network = unknown>
   readonly StackNames?: readonly string[];
   /** Creates the stack as a preview. Every deploy of an existing preview renews it, even without this field. */
   readonly Preview?: PreviewOptions;
+  /** The project of Docker Compose that a new stack replaces. */
+  readonly Takeover?: { readonly Project: string; readonly NodeID: string };
 }
 
 export interface StackPartResponse {
@@ -270,4 +275,26 @@ export interface StackActionStatus {
   readonly Warnings: readonly string[];
   readonly Error?: string;
   readonly Failure?: StackFailure;
+}
+
+export interface StackComposeStatus {
+  /** With the query parameter `search=true`, the projects that a new stack could take over. */
+  readonly Projects: readonly ComposeProjectSummary[];
+  readonly Takeover?: ComposeProjectSummary & { readonly Phase: TakeoverPhase; readonly Error?: string };
+}
+
+export interface ComposeProjectSummary {
+  readonly Name: string;
+  readonly NodeID: string;
+  readonly Hostname: string;
+  readonly Directory: string;
+  /** For a takeover, whether the project was running when the deploy was accepted. */
+  readonly IsRunning: boolean;
+  readonly Containers: readonly {
+    readonly Service: string;
+    readonly Image: string;
+    readonly Digest?: string;
+    /** `Source` is the name of a volume, or a host path. */
+    readonly Mounts: readonly { readonly Source: string; readonly Target: string }[];
+  }[];
 }

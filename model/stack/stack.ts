@@ -14,6 +14,7 @@ import type {
   StackRevisionState,
   StackRevisionSummary,
 } from "./api.ts";
+import type { ComposeTakeover } from "./compose-takeover.ts";
 import type { DeployStep } from "./order.ts";
 import type { Preview } from "./preview.ts";
 
@@ -26,6 +27,7 @@ export interface Stack {
   /** The row of a preview outlives its services and revisions, until its volumes are deleted. */
   readonly preview?: Preview;
   readonly action?: StackAction;
+  readonly takeover?: ComposeTakeover;
 }
 
 export interface StackRevision {

@@ -105,8 +105,6 @@ export interface TaskItem {
   readonly isCommand?: true;
   /** Set together with `isCommand` on a one-off task. */
   readonly isOneOff?: true;
-  /** Set if the task replaces a container of Docker Compose that has just stopped. Its health check then runs early. */
-  readonly endsDowntime?: true;
   /** Set if the task belongs to a preview. */
   readonly previewId?: string;
   /** See `Task.volumeStoreId`. */

@@ -5,6 +5,7 @@ import type { EngineAttachment, EngineNetwork } from "../../model/network/contai
 import type { RegistrySettings } from "../../model/registry/settings.ts";
 import type { GenericResource } from "../../model/service/spec.ts";
 import type { LimitName } from "../../model/service/unsupported-limits.ts";
+import type { ComposeProject, UnusedComposeVolume } from "../../model/stack/compose-takeover.ts";
 import type { EngineDiskUsage } from "../../model/usage/disk.ts";
 import type { VolumeMark } from "../../model/volume/mark.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
@@ -17,6 +18,7 @@ import type { ContainerPlan } from "./plan.ts";
  */
 export interface Engine {
   readonly volumeStore: VolumeStore;
+  readonly compose: ComposeEngine;
   /** Resolves if the engine responds within a few seconds. */
   ping(): Promise<void>;
   /** Resolves when the runtime behind the engine responds. Waits for as long as the engine responds to pings. */
@@ -124,6 +126,18 @@ export interface Engine {
   removeNetwork(name: string): Promise<void>;
   /** Closes the connections to the engine. */
   close(): void;
+}
+
+/** The containers and volumes of Docker Compose on the same engine. The methods throw EngineError. */
+export interface ComposeEngine {
+  listProjects(): Promise<readonly ComposeProject[]>;
+  listUnusedVolumes(keys: readonly string[]): Promise<readonly UnusedComposeVolume[]>;
+  /** `policy` has the form of `docker run --restart`. */
+  setRestartPolicy(containerId: string, policy: string): Promise<void>;
+  /** Uses the container's own stop signal and grace period. Does nothing if the container is not running. */
+  stop(containerId: string, waitSignal: AbortSignal): Promise<void>;
+  /** Does nothing if the container is running. */
+  start(containerId: string, waitSignal: AbortSignal): Promise<void>;
 }
 
 export interface Pause {
@@ -288,6 +302,8 @@ export interface VolumeStore {
   measure(name: string, signal: AbortSignal): Promise<VolumeUsage["bytes"]>;
   /** Makes `watch` list a host path, or a volume that the engine has named. Such a volume then outlives its container. */
   track(name: string, labels: Labels): Promise<void>;
+  /** Undoes `track`, and keeps the files. */
+  untrack(name: string): Promise<void>;
   /** Makes `watch` inspect the volume again, after a change for which the engine sends no event. */
   recheck?(name: string): void;
   /** Returns undefined if the volume does not exist. */

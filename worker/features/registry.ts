@@ -2,6 +2,7 @@ import type { StateBackupReader } from "../../model/cluster/backup.ts";
 import type { FeatureHost, WorkerFeature } from "../io/feature.ts";
 import { createBackupsFeature } from "./backups/feature.ts";
 import { readStateBackup } from "./backups/state-reader.ts";
+import { createComposeFeature } from "./compose/feature.ts";
 import { createImagesFeature, type ImagesOptions } from "./images/feature.ts";
 import { createIngressFeature, type IngressOptions } from "./ingress/feature.ts";
 import { createLogsFeature, type LogsOptions } from "./logs/feature.ts";
@@ -17,6 +18,7 @@ export type FeatureOptions = ImagesOptions & IngressOptions & LogsOptions;
 export function createFeatures(host: FeatureHost, options: FeatureOptions): readonly WorkerFeature[] {
   return [
     createBackupsFeature(host),
+    createComposeFeature(host),
     createImagesFeature(host, options),
     createIngressFeature(host, options),
     createLogsFeature(host, options),

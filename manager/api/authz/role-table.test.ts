@@ -50,6 +50,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/previews/{}  POST /skein/v1/previews/{}/restored  DELETE /skein/v1/previews/{}
     POST /skein/v1/stacks/{}/deploy  POST /skein/v1/stacks/{}/parts  POST /skein/v1/stacks/{}/rollback
     POST /skein/v1/stacks/{}/stop  POST /skein/v1/stacks/{}/start  POST /skein/v1/stacks/{}/restart
+    GET /skein/v1/stacks/{}/compose  POST /skein/v1/stacks/{}/cleanup
     POST /skein/v1/stacks/{}/removal  POST /skein/v1/stacks/{}/failed-deploy
     POST /networks/create           DELETE /networks/{}
     POST /secrets/create            POST /secrets/{}/update         DELETE /secrets/{}

@@ -8,9 +8,11 @@ import { isCommand } from "../../../model/task/role.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { findMove } from "../../../model/volume/switch.ts";
 import { Simulation } from "../../features/backups/control/test/simulation.ts";
+import { putTakeover } from "../../features/stacks/takeover/store.ts";
 import { findRefreshObstacle } from "../../features/standby/io/refresh.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { createDraft } from "../../store/draft.ts";
+import { apply } from "../../store/state.ts";
 
 /*
  * One test for each cell of the table. A test starts an operation and keeps it in progress, makes a request with the real
@@ -86,6 +88,22 @@ const operations = {
     start: (cluster) =>
       cluster.run({ kind: "startStackAction", id: "shop", action: "start", timeoutMs: 0, isAtOnce: false }),
     finish: (cluster) => cluster.wait(120_000).run({ kind: "advanceStack", id: "shop" }),
+  },
+  takeover: {
+    // A real takeover creates its services. This one adopts the service that has the volumes and the backups.
+    start(cluster) {
+      operations.deploy.start(cluster);
+      const project = {
+        name: "shop",
+        directory: "/srv",
+        containers: [{ service: "db", isRunning: true, mounts: [], ports: [] }],
+      };
+      const { now } = cluster.leader;
+      const draft = createDraft(cluster.state);
+      putTakeover(draft, "shop", { project, nodeId: asId("w1"), phase: "starting", startedAt: now, phaseAt: now }, now);
+      apply(cluster.state, { index: cluster.state.index + 1, nowMs: now, changes: draft.changes() });
+    },
+    finish: (cluster) => operations.deploy.finish(cluster),
   },
 };
 
@@ -181,7 +199,7 @@ function observeDecision(request, operation) {
   cluster.settle();
   const { specVersion } = cluster.service;
   const isInProgress = () => {
-    if (operation === "deploy") {
+    if (operation === "deploy" || operation === "takeover") {
       cluster.run({ kind: "advanceStack", id: "shop" });
       return ["deploying", "succeeded"].includes(cluster.state.stack("shop")?.revisions[1].state);
     }
@@ -199,7 +217,9 @@ function observeDecision(request, operation) {
   try {
     hasEffect = requests[request](cluster);
   } catch (error) {
-    expect(error.message).toMatch(/is in progress: wait for it|cannot be rebalanced/);
+    expect(error.message).toMatch(
+      /is in progress: wait for it|is taking over the Compose project|cannot be rebalanced/,
+    );
     expect(isInProgress()).toBe(true);
     return "reject";
   }
@@ -271,7 +291,7 @@ test("reports which operation an update waits for, and how to cancel that operat
 
 test("the manual shows the same table", () => {
   const page = readFileSync(new URL("../../../docs/reference/services.md", import.meta.url), "utf8");
-  const rows = page.split("\n").filter((line) => /^\|[^|]+(\| (run|wait|cancel|reject) +){10}\|$/.test(line));
+  const rows = page.split("\n").filter((line) => /^\|[^|]+(\| (run|wait|cancel|reject) +){11}\|$/.test(line));
   const decisions = rows.map((line) =>
     line
       .split("|")

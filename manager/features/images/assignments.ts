@@ -60,6 +60,8 @@ function findAffectedNodes(view: IndexedView, changes: readonly RowChange[]): re
   const nodes: NodeId[] = [];
   for (const change of changes) {
     if (change.table === "image") images.push(...[change.row, change.before].filter((row) => row !== undefined));
+    if (change.table === "stack" && change.row?.takeover?.phase !== change.before?.takeover?.phase)
+      nodes.push(...[change.row, change.before].flatMap((row) => row?.takeover?.nodeId ?? []));
     if (change.table === "layerUpload") nodes.push(...[change.row, change.before].flatMap((row) => row?.nodeId ?? []));
   }
   nodes.push(...findStandbyNodes(view, changes));

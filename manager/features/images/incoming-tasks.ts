@@ -1,6 +1,7 @@
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
+import { findPendingPlan } from "../../../model/stack/stack.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { isMoveActive } from "../../../model/volume/switch.ts";
 
@@ -9,10 +10,15 @@ import { isMoveActive } from "../../../model/volume/switch.ts";
  * their images in advance.
  */
 export function listIncomingTasks(view: View, nodeId: NodeId): readonly Pick<Task, "spec" | "serviceLabels">[] {
-  return [...view.switches().filter(isMoveActive), ...view.standbys()]
+  const specs = [...view.switches().filter(isMoveActive), ...view.standbys()]
     .filter(({ to }) => to === nodeId)
     .flatMap(({ serviceId }) => view.service(serviceId) ?? [])
     .filter(({ removedAt }) => removedAt === undefined)
-    .flatMap(listActiveSpecs)
-    .map(({ TaskTemplate, Labels }) => ({ spec: TaskTemplate, serviceLabels: Labels }));
+    .flatMap(listActiveSpecs);
+  // The node of a Compose project pulls the images before the services exist.
+  const planned = [...view.stacks()]
+    .filter(({ takeover }) => takeover?.nodeId === nodeId && takeover.phase === "preparing")
+    .flatMap(({ id }) => findPendingPlan(view, id)?.services ?? [])
+    .flatMap(({ specId }) => view.stackSpec(specId)?.spec ?? []);
+  return [...specs, ...planned].map(({ TaskTemplate, Labels }) => ({ spec: TaskTemplate, serviceLabels: Labels }));
 }

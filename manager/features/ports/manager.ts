@@ -1,26 +1,31 @@
 import { invalid } from "../../../base/error.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { publishOnLabel } from "../../../model/labels/load-balancing.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { describeDatabasePort, listOpenDatabasePorts } from "../../../model/network/database-ports.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../../model/service/spec.ts";
+import { findPendingTakeover, isOpenInProject } from "../../../model/stack/compose-takeover.ts";
 import { isRevisionStep, type ManagerFeature, type ServiceCheck } from "../feature.ts";
 
 export const managerFeature: ManagerFeature = {
   commands: {},
-  checkService: (_, spec, check) => {
+  checkService: (draft, spec, check) => {
     // A step does not show whether its revision is a rollback, but the check of the final spec does.
-    if (!isRevisionStep(check)) rejectNewDatabasePort(spec, check);
+    if (!isRevisionStep(check)) rejectNewDatabasePort(draft, spec, check);
     return [];
   },
 };
 
-function rejectNewDatabasePort(spec: ServiceSpec, { service, isRollback }: ServiceCheck): void {
+function rejectNewDatabasePort(view: View, spec: ServiceSpec, { service, isRollback }: ServiceCheck): void {
   // A rollback is never rejected, and `skein takeover` moves ports that Swarm has already published.
   if (isRollback === true || [spec, service?.spec].some((each) => each?.Labels[switchLabel] !== undefined)) return;
   const open = listOpenDatabasePorts(spec);
-  const added = open.find((port) => !isAlreadyOpen(service, port));
+  const takeover = service === undefined ? findPendingTakeover(view, spec) : undefined;
+  const added = open.find((port) =>
+    takeover ? !isOpenInProject(takeover.project, spec, port) : !isAlreadyOpen(service, port),
+  );
   if (added === undefined) return;
   const mapping = `${added.PublishedPort || ""}:${added.TargetPort}`;
   // The client requests all addresses only if every database port does, so `added` may already have its address.

@@ -4,10 +4,12 @@ import { describeDownNodes } from "../../../base/down-nodes.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { getNodeName } from "../../../model/node/description.ts";
 import { type HeldService, hasUnfinishedRelease, isCanaryPhase, isHeld } from "../../../model/release/hold.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
+import { isSwitching } from "../../../model/stack/compose-takeover.ts";
 import type { DeployStep } from "../../../model/stack/order.ts";
 import { findUnfinishedRevision, type PlannedService, type Stack } from "../../../model/stack/stack.ts";
 import { findCrashLoop } from "../../plan/rollout/crash-loop.ts";
@@ -70,13 +72,15 @@ export function decide(stack: Stack, input: DecisionInput & { readonly view: Ind
   const { view, now } = input;
   const last = stack.revisions.at(-1);
   if (last === undefined) {
-    if (stack.preview !== undefined || stack.action?.state === "running") return idle;
+    if ((stack.preview ?? stack.takeover) !== undefined || stack.action?.state === "running") return idle;
     const usedAt = Math.max(stack.meta.createdAt, stack.action?.stepAt ?? 0);
     const wakeAt = getDeletionTime(view.cluster(), usedAt + stagingMs, usedAt);
     return now < wakeAt ? { kind: "wait", wakeAt } : { kind: "forget" };
   }
   const deploy = getDeploy(view, stack.id, last);
   if (findUnfinishedRevision(stack) !== undefined) return decideStep(deploy, input);
+  // A client reads the cause of a failed takeover after its services have been removed.
+  if (isSwitching(stack.takeover) || (stack.takeover?.phase === "undone" && !hasSucceeded(deploy))) return idle;
   if (!view.has("service", "stack", stack.id, ({ removedAt }) => removedAt !== undefined)) return { kind: "forget" };
   return findLateFailure(deploy, input) ?? findAbandonedCanaries(deploy, view) ?? idle;
 }
@@ -109,6 +113,8 @@ function findAbandonedCanaries(deploy: Deploy, view: View): Decision | undefined
 export function decideStep(deploy: Deploy, input: DecisionInput): Decision {
   const { stack, plan, revision } = deploy;
   const { view } = input;
+  const takeoverWait = awaitTakeover(deploy, input);
+  if (takeoverWait !== undefined) return takeoverWait;
   const writtenNames = listWrittenNames(deploy);
   const written: Target[] = [];
   const setbacks = new Map<string, Decision>();
@@ -134,6 +140,16 @@ export function decideStep(deploy: Deploy, input: DecisionInput): Decision {
   if (step.kind !== "wait" && step.kind !== "verify") return awaitSafePoint(deploy, input, written);
   const checked = written.map((target) => ({ ...target, health: getTargetHealth(deploy, target, input) }));
   return decideWait(deploy, step, checked, input);
+}
+
+/** A service takes its ports as soon as it exists, so no step runs before Compose's containers have stopped. */
+function awaitTakeover(deploy: Deploy, { view, now }: DecisionInput): Decision | undefined {
+  const takeover = view.stack(deploy.stack)?.takeover;
+  if (takeover?.phase !== "preparing" && takeover?.phase !== "stopping") return undefined;
+  const work = takeover.phase === "preparing" ? "pull the images" : `stop the Compose project ${takeover.project.name}`;
+  const [reason, wakeAt] = [`${getNodeName(view, takeover.nodeId)} to ${work}`, getDeadline(deploy, [])];
+  if (now < wakeAt) return { kind: "wait", wakeAt, reason };
+  return { kind: "end", state: "failed", error: `timed out waiting for ${reason}` };
 }
 
 /** The revision ends once the service's own rollback has ended, so that the result shows what keeps running. */

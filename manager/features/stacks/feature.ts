@@ -13,6 +13,21 @@ export const stacks: Feature = {
     createRoute("revisions/:number/specs", "listSpecs"),
     {
       method: "GET",
+      path: "/skein/v1/stacks/:id/compose",
+      role: "deploy",
+      handle: (manager, call) =>
+        import("./api/compose-routes.ts").then(({ composeHandlers }) => composeHandlers.getStatus(manager, call)),
+    },
+    {
+      method: "POST",
+      path: "/skein/v1/stacks/:id/cleanup",
+      role: "deploy",
+      isRepeatable: true,
+      handle: (manager, call) =>
+        import("./api/compose-routes.ts").then(({ composeHandlers }) => composeHandlers.cleanUp(manager, call)),
+    },
+    {
+      method: "GET",
       path: "/skein/v1/services/:id/rollback",
       role: "deploy",
       handle: (manager, call) =>

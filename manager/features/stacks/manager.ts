@@ -3,10 +3,12 @@ import { actionCommands } from "./actions/commands.ts";
 import { commands } from "./commands.ts";
 import { cancelUnfinishedRevisions } from "./control/submit.ts";
 import { createStackController } from "./io/stack-controller.ts";
+import { createTakeoverController } from "./io/takeover-controller.ts";
 import { removalCommands } from "./removal/commands.ts";
+import { takeoverCommands } from "./takeover/commands.ts";
 
 export const managerFeature: ManagerFeature = {
-  commands: { ...commands, ...removalCommands, ...actionCommands },
-  createControllers: (port) => [createStackController(port)],
+  commands: { ...commands, ...removalCommands, ...actionCommands, ...takeoverCommands },
+  createControllers: (port) => [createStackController(port), createTakeoverController(port)],
   onClusterRestore: cancelUnfinishedRevisions,
 };

@@ -15,7 +15,10 @@ export function findEarlierWork(
   const { Name } = service.spec;
   const until = findMigrationDeadline(view, stack, service);
   if (until !== undefined) return { reason: `job ${Name}${formatHint(migrationJobMs, `stop ${Name}`)}`, until };
-  const operations = listOperations(view, service).filter(({ slot }) => slot === undefined);
+  // A takeover is the revision itself, because it rejects every other revision.
+  const operations = listOperations(view, service).filter(
+    ({ kind, slot }) => slot === undefined && kind !== "takeover",
+  );
   const blocker = getBlocker(findConflict(view, operations, { kind: "deploy" }));
   if (blocker === undefined) return undefined;
   const task = [...view.tasksOfService(service.id)].find(

@@ -63,6 +63,7 @@ import { createVolumeReportController } from "../volumes/volume-collector.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { ClockMonitor } from "./clock-monitor.ts";
 import { LeaderLoop, type LoopOptions } from "./loop.ts";
+import { retryIfPortReleased } from "./released-ports.ts";
 import { NoOpUpdateTracker } from "./repeated-updates.ts";
 
 export interface LeaderOptions {
@@ -266,7 +267,9 @@ export class Leader implements ManagerBackend {
   }
 
   submit(command: Command, signal: AbortSignal): Promise<CommandResult> {
-    return this.#diskGuard.run((guarded) => this.loop.submit(command, guarded), signal);
+    const submit = (): Promise<CommandResult> =>
+      this.#diskGuard.run((guarded) => this.loop.submit(command, guarded), signal);
+    return retryIfPortReleased(() => this.#createPort(), signal, submit);
   }
 
   isUpToDate(task: Task): boolean {

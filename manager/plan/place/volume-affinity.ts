@@ -8,6 +8,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { findTakeoverNode } from "../../../model/stack/compose-takeover.ts";
 import { withBlockedReason } from "../../../model/task/blocked-reason.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../../model/task/task.ts";
@@ -46,12 +47,16 @@ export class SlotVolumeLocator {
   of(slot: number): NodeId | undefined {
     const service = getServingService(this.#service);
     const { spec, specVersion } = service;
+    const takeoverNode = findTakeoverNode(this.#view, spec, slot);
+    if (takeoverNode !== undefined) return takeoverNode;
     if (!followsVolumes(this.#service) || !hasDataMounts(getSlotTask(this.#view, service, slot))) return undefined;
     const location = this.locate({ slot, spec: spec.TaskTemplate, specVersion });
     return location.kind === "node" ? location.nodeId : undefined;
   }
 
   locate({ slot, spec, specVersion }: Pick<Task, "slot" | "spec" | "specVersion">): VolumeLocation {
+    const takeoverNode = findTakeoverNode(this.#view, this.#service.spec, slot);
+    if (takeoverNode !== undefined) return { kind: "node", nodeId: takeoverNode };
     const key = specVersion === 0 ? spec : specVersion; // Release tasks and one-off tasks share a version, but not a spec.
     const locator = this.#locators.get(key) ?? new VolumeLocator(this.#view, this.#service, spec);
     this.#locators.set(key, locator);
@@ -188,6 +193,7 @@ export function isWaitingForVolumeNode(task: Task, service: Service, view: View)
 /** Whether the task's successor has to run on the same node. */
 export function isPinnedByVolumes(view: View, task: Task, service: Service): boolean {
   const nodeId = task.nodeId ?? task.homeId;
+  if (nodeId !== undefined && findTakeoverNode(view, service.spec, task.slot) === nodeId) return true;
   if (nodeId === undefined || !followsVolumes(service)) return false;
   if (findReadDataNode(view, service, task.spec) === nodeId) return true;
   return expandMounts(task, getTemplateNode(nodeId, view.node(nodeId))).some((mount) =>
@@ -199,6 +205,8 @@ export function isPinnedByVolumes(view: View, task: Task, service: Service): boo
 export function explainVolumeWait(view: View, task: Task, { node }: Host, reason: string): string {
   const { status, spec } = node;
   const cause = status.state === "ready" ? availabilitySuffixes[spec.Availability] : `, which is ${status.state}`;
+  if (findTakeoverNode(view, { Name: task.serviceName, Labels: task.serviceLabels }, task.slot) === node.id)
+    return `the task replaces a container of Docker Compose on ${getHostname(node)}${cause ?? `: ${reason}`}`;
   if (!hasDataMounts(task))
     return `the task reads a host path of another service, whose data is on ${getHostname(node)}${cause ?? `: ${reason}`}; if every node has these files, set the label ${volumeAffinityLabel}=off`;
   const names = getVolumeNames(task, getTemplateNode(node.id, node));

@@ -23,6 +23,7 @@ import type {
   PullRequest,
 } from "../engine.ts";
 import type { ContainerPlan } from "../plan.ts";
+import { DockerComposeEngine } from "./compose.ts";
 import { withDataPriority } from "./data-priority.ts";
 import { measureEngineDisk } from "./disk-usage.ts";
 import { identifyRun } from "./engine-run.ts";
@@ -58,6 +59,7 @@ import { computeStoreId, DockerVolumeStore } from "./volume-store.ts";
 /** A client for Docker Engine 20.10 or newer on a Unix socket. Responses are cast to the types in responses.ts. */
 export class DockerEngine implements Engine {
   readonly volumeStore: DockerVolumeStore;
+  readonly compose: DockerComposeEngine;
   readonly #http: DockerHttp;
   readonly #socketPath: string;
   readonly #logRotation: LogRotation;
@@ -68,6 +70,7 @@ export class DockerEngine implements Engine {
   constructor(socketPath: string, silenceMax?: Partial<IdleTimeouts>) {
     this.#http = new DockerHttp(socketPath, silenceMax);
     this.#socketPath = socketPath;
+    this.compose = new DockerComposeEngine(this.#http);
     this.#logRotation = new LogRotation(this.#http);
     this.#imageVolumes = new ImageVolumes(this.#http);
     this.volumeStore = new DockerVolumeStore(this.#http, () => this.info());

@@ -41,6 +41,10 @@ export class MemoryVolumeStore implements VolumeStore {
     if (!this.has(name)) this.set(name, "data");
   }
 
+  async untrack(name: string): Promise<void> {
+    this.set(name, undefined);
+  }
+
   has(name: string): boolean {
     return this.#contents.has(name);
   }

@@ -29,6 +29,7 @@ import type {
 import type { ContainerPlan } from "../plan.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { pullFromLoopback } from "./loopback-pull.ts";
+import { MemoryComposeEngine } from "./memory-compose.ts";
 import { MemoryVolumeStore } from "./memory-volume-store.ts";
 
 interface FakeContainer {
@@ -108,6 +109,7 @@ export class MemoryEngine implements Engine {
   };
   /** A log of all mutating calls, such as "create web.1.t1". */
   readonly calls: string[] = [];
+  readonly compose: MemoryComposeEngine = new MemoryComposeEngine(this.calls);
   prepareCreate?: NonNullable<Engine["prepareCreate"]>;
   readonly #containers = new Map<string, FakeContainer>();
   readonly #byName = new Map<string, FakeContainer>();

@@ -40,7 +40,7 @@ export class WriterGuard {
   async run(task: TaskItem, containerId: string, signal: AbortSignal, start: () => Promise<void>): Promise<void> {
     const targets = listExclusiveTargets(task);
     if (targets.length === 0) return await start();
-    const mounts = await this.#listMounts(containerId, targets);
+    const mounts = await listMounts(this.#engine, containerId, targets);
     const databases: ContainerMount[] = [];
     for (const mount of task.isCommand === true ? [] : mounts)
       if (describeDatabase(task, mount) !== undefined || (await hasDatabaseFiles(mount.source))) databases.push(mount);
@@ -67,17 +67,12 @@ export class WriterGuard {
       return isSameSlot && item.desiredState === "running";
     });
     if (!hasPredecessor) return;
-    for (const mount of await this.#listMounts(containerId, targets))
+    for (const mount of await listMounts(this.#engine, containerId, targets))
       for (const other of running.filter(isForeign))
         if ((await findSameData(mount, other.mounts)) !== undefined)
           throw precondition(
             `container ${other.name}, which Skein does not manage, writes to ${describeData(mount)}, so the old task keeps running: ${foreignWriterFix}`,
           );
-  }
-
-  async #listMounts(containerId: string, targets: readonly string[]): Promise<readonly ContainerMount[]> {
-    const container = await this.#engine.inspect(containerId);
-    return (container?.mounts ?? []).filter(({ target }) => targets.includes(normalizePath(target)));
   }
 
   async #requireSoleWriter(
@@ -101,6 +96,29 @@ export class WriterGuard {
         );
     }
   }
+}
+
+/** Names the data of a task that another container writes to as well, unless the task may share that data. */
+export async function findSharedData(
+  engine: Engine,
+  task: TaskItem,
+  containerId: string,
+  otherId: string,
+): Promise<string | undefined> {
+  const targets = listExclusiveTargets(task);
+  if (targets.length === 0) return undefined;
+  const [mounts, other] = await Promise.all([listMounts(engine, containerId, targets), engine.inspect(otherId)]);
+  for (const mount of mounts) if ((await findSameData(mount, other?.mounts)) !== undefined) return describeData(mount);
+  return undefined;
+}
+
+async function listMounts(
+  engine: Engine,
+  containerId: string,
+  targets: readonly string[],
+): Promise<readonly ContainerMount[]> {
+  const container = await engine.inspect(containerId);
+  return (container?.mounts ?? []).filter(({ target }) => targets.includes(normalizePath(target)));
 }
 
 /**

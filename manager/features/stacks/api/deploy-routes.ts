@@ -27,6 +27,7 @@ import { coversStack } from "../../../authz/rbac/images.ts";
 import { coversPreview, getPreviewHint } from "../../../authz/rbac/previews.ts";
 import type { RequestedService, RequestOptions } from "../control/request.ts";
 import { findStackService } from "../history.ts";
+import { readComposeFields } from "./compose-routes.ts";
 import {
   contentSchema,
   type DeployDocument,
@@ -74,7 +75,8 @@ async function deploy(manager: ManagerBackend, call: Call): Promise<ApiResponse>
   const owner = { stack: id, user: call.caller.name };
   return await manager.getComponent(createPartStore).use(owner, Parts, async (parts) => {
     const command = await runInSlices(stopOnAbort(toDeployCommand(manager, options, request, parts), call.signal));
-    return await submit(manager, call, command);
+    const specs = command.services.map(({ spec }) => spec);
+    return await submit(manager, call, { ...command, ...(await readComposeFields(manager, call, request, specs)) });
   });
 }
 

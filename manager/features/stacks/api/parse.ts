@@ -87,6 +87,10 @@ export const deploySchema = objectSchema<DeployDocument>(
     ),
     StackNames: names,
     Preview: previewOptionsSchema,
+    Takeover: objectSchema<NonNullable<StackDeployRequest["Takeover"]>>(
+      { Project: boundedString(512), NodeID: boundedString(255) },
+      { defaults: { Project: "", NodeID: "" } },
+    ),
   },
   { defaults: {} },
 );

@@ -11,6 +11,7 @@ import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { decide, type Ending, hasJobFailed, listSuccessesWithFailedSpec } from "../decide.ts";
 import { listDownNodes } from "../down-nodes.ts";
 import { type Deploy, findStackService, getDeploy } from "../history.ts";
+import { changePhase } from "../takeover/store.ts";
 import { listOverwrittenCount } from "../warnings/manual-changes.ts";
 import { countBytes } from "./admit.ts";
 import { rollBackAutomatically } from "./automatic-rollback.ts";
@@ -148,6 +149,7 @@ export function* endRevision(
     ...(failure && { failure }),
   };
   putRevision(draft, stack, revision);
+  if (state === "succeeded") changePhase(draft, stack, "starting", "done", context.now);
   if (state === "cancelled") return;
   // These revisions must not become the rollback target.
   for (const earlier of listSuccessesWithFailedSpec(draft, { ...deploy, revision }, context.now))

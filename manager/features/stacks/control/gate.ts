@@ -6,6 +6,7 @@ import { listLosses } from "../../../control/gate/losses.ts";
 import { listReplacedData } from "../../../control/gate/replaced-services.ts";
 import type { Transition } from "../warnings/transition.ts";
 import { listOmissions } from "./omissions.ts";
+import type { DeployRequest } from "./request.ts";
 
 interface GateResult {
   readonly losses: readonly Loss[];
@@ -17,14 +18,19 @@ interface GateResult {
 export function* gateDeploy(
   transition: Transition,
   unlisted: readonly string[],
-  command: Pick<CommandEnvelope, "by" | "accept"> & { readonly isDryRun?: boolean; readonly rollbackTo?: number },
+  command: Pick<CommandEnvelope, "by" | "accept"> &
+    Pick<DeployRequest, "isDryRun" | "composeLosses"> & { readonly rollbackTo?: number },
 ): Pausable<GateResult> {
   const isPreview = transition.before.stack(transition.stack)?.preview !== undefined;
   // A preview's data is disposable, but its URLs are public.
   const omissions = command.rollbackTo === undefined ? listOmissions(transition) : [];
-  const losses = [...(yield* listLosses(transition)), ...listReplacedData(transition, unlisted), ...omissions].filter(
-    ({ Kind }) => !isPreview || Kind === "access" || Kind === "variable",
-  );
+  const { composeLosses = [] } = command;
+  const losses = [
+    ...composeLosses,
+    ...(yield* listLosses(transition)),
+    ...listReplacedData(transition, unlisted),
+    ...omissions,
+  ].filter(({ Kind }) => !isPreview || Kind === "access" || Kind === "variable");
   // A rollback is never refused, and environment variables are part of the code that it returns.
   if (command.rollbackTo !== undefined)
     return { losses: losses.filter(({ Kind }) => Kind !== "variable"), unaccepted: [] };

@@ -2,9 +2,11 @@ import { assertPresent } from "../../../../base/assert.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import type { Pausable } from "../../../../base/pausable.ts";
 import type { Command, CommandEnvelope, CommandResult } from "../../../../model/cluster/command.ts";
+import type { Loss } from "../../../../model/cluster/loss.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import type { ComposeTakeover } from "../../../../model/stack/compose-takeover.ts";
 import type { PreviewOptions } from "../../../../model/stack/preview.ts";
 import type { PlannedService, StackPlan } from "../../../../model/stack/stack.ts";
 import type { Context } from "../../../control/context.ts";
@@ -29,6 +31,9 @@ export interface DeployRequest extends RequestOptions, Pick<StackPlan, "dnsNames
   readonly configs: readonly SecretOrConfigSpec[];
   readonly isAtomic?: boolean;
   readonly preview?: PreviewOptions;
+  readonly takeover?: Pick<ComposeTakeover, "project" | "nodeId">;
+  /** The losses that concern Docker Compose, which the cluster state does not show. */
+  readonly composeLosses?: readonly Loss[];
   /** The services of inactive profiles, which are still in the file. */
   readonly inactive?: readonly string[];
   readonly warnings: readonly string[];

@@ -81,7 +81,7 @@ function listSpecIds(deploys: readonly Deploy[]): ReadonlySet<string> {
 export function forgetStack(draft: Draft, stack: string): void {
   for (const { plan } of listDeploys(draft, stack)) draft.drop("stackPlan", plan.id);
   const row = draft.stack(stack);
-  if (row?.preview === undefined) draft.drop("stack", stack);
+  if (row === undefined || (row.preview ?? row.takeover) === undefined) draft.drop("stack", stack);
   else draft.put("stack", { ...row, revisions: [] });
   dropUnusedSpecs(draft, stack);
 }

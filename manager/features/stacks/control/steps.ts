@@ -1,6 +1,6 @@
 import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
-import type { ServiceId } from "../../../../base/id.ts";
+import { asId, type ServiceId } from "../../../../base/id.ts";
 import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { needsImageStore } from "../../../../model/image/lookup.ts";
@@ -12,6 +12,7 @@ import { evaluateHealth, hasAbandonedReplica } from "../../../plan/rollout/healt
 import type { Draft } from "../../../store/draft.ts";
 import { findStackService, listServices } from "../history.ts";
 import { withForceUpdate } from "../recorded-spec.ts";
+import { adoptAnonymousVolumes } from "../takeover/store.ts";
 import { type Actor, executeAs, type RequestedService, withSubject } from "./request.ts";
 
 export interface StepInput extends Actor {
@@ -60,6 +61,7 @@ function writeService(
   };
   if (service === undefined) {
     const { id = "", warnings } = executeAs(draft, { kind: "createService", ...fields, isStackRevision: true }, input);
+    adoptAnonymousVolumes(draft, asId(id), spec, input.context.now);
     // The release command of a restored version has already run.
     if (rollbackTo !== undefined) draft.put("service", omit(requireRow(draft, "service", id), ["updateStatus"]));
     return warnings;

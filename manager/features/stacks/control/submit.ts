@@ -8,6 +8,8 @@ import type { Context } from "../../../control/context.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { cancelAction } from "../actions/run.ts";
 import { listDeploys, listServices } from "../history.ts";
+import { openTakeover, rejectDuringTakeover } from "../takeover/admit.ts";
+import { changePhase, putTakeover } from "../takeover/store.ts";
 import { checkAdmission } from "./admit.ts";
 import { advance } from "./advance.ts";
 import type { Proposal } from "./check.ts";
@@ -33,13 +35,14 @@ export function* prepareRevision(
   const { id, requestKey = "" } = command;
   const earlier = findEarlierResult(base, id, requestKey);
   if (earlier !== undefined) return earlier;
-  // Holds the preview, which a dry run must not create or renew.
+  rejectDuringTakeover(base, id);
+  // Holds the preview or the takeover, which a dry run must not store.
   const opened = createDraft(base);
   const sender = toActor(command, checkContext);
   const deploy = command.kind === "deployStack" ? openPreview(opened, command, sender) : undefined;
   const checker = deploy?.actor ?? sender;
   const { proposal, store } = yield* deploy
-    ? checkDeploy(opened, deploy.request, checker)
+    ? checkDeploy(opened, openTakeover(opened, deploy.request, checkContext.now), checker)
     : checkRollback(opened, command, checker);
   if (command.isDryRun === true) {
     const { response } = yield* store(opened, checker);
@@ -47,9 +50,12 @@ export function* prepareRevision(
   }
   return function* (draft, context) {
     const actor = { ...checker, context };
+    const earlierTakeover = draft.stack(id)?.takeover;
     mergeDraft(draft, opened);
     const { response, isPartial, unstoredSpecs } = yield* store(draft, actor);
     if (isPartial !== true) tagImages(draft, proposal, actor);
+    // A takeover without a revision would be undone at once.
+    else if (proposal.takeover !== undefined) putTakeover(draft, id, earlierTakeover, context.now);
     const hasMore = response.Revision === undefined ? isPartial === true : yield* advance(draft, id, context);
     return { warnings: response.Warnings, stack: response, hasMore, ...(unstoredSpecs && { unstoredSpecs }) };
   };
@@ -87,6 +93,8 @@ export function cancelUnfinishedRevisions(draft: Draft, now: Instant): void {
   const error = "the cluster was recovered from a state that may be outdated: deploy the stack again";
   for (const stack of [...draft.all("stack")]) {
     cancelAction(draft, stack.id, "the cluster was recovered from a state that may be outdated");
+    // The takeover may have succeeded since, and its containers may be gone.
+    changePhase(draft, stack.id, "starting", "done", now);
     const revision = findUnfinishedRevision(stack);
     if (revision !== undefined)
       putRevision(draft, stack.id, { ...revision, state: "cancelled", finishedAt: now, error });

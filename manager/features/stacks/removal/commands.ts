@@ -2,12 +2,15 @@ import type { Pausable } from "../../../../base/pausable.ts";
 import type { CommandEnvelope, CommandResult } from "../../../../model/cluster/command.ts";
 import { type Loss, toLossName } from "../../../../model/cluster/loss.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
+import { findUnfinishedRevision } from "../../../../model/stack/stack.ts";
 import { getIdParameter, respondWithWarningList } from "../../../api/command-route.ts";
 import type { CommandTable } from "../../../control/commands/definition.ts";
+import type { Context } from "../../../control/context.ts";
 import { passGate } from "../../../control/gate/gate.ts";
 import { listLosses } from "../../../control/gate/losses.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
 import { requireStackAccess } from "../api/deploy-routes.ts";
+import { putRevision } from "../control/retention.ts";
 import { listServices } from "../history.ts";
 import { compareStates } from "../warnings/transition.ts";
 
@@ -40,7 +43,11 @@ export const removalCommands: CommandTable<RemovalCommand> = {
   },
 };
 
-function* admitRemoval(draft: Draft, command: RemovalCommand & CommandEnvelope): Pausable<CommandResult> {
+function* admitRemoval(
+  draft: Draft,
+  command: RemovalCommand & CommandEnvelope,
+  { now }: Context,
+): Pausable<CommandResult> {
   const { id } = command;
   const [services, outcome] = [listServices(draft, id), createDraft(draft)];
   for (const service of services) outcome.drop("service", service.id);
@@ -48,7 +55,13 @@ function* admitRemoval(draft: Draft, command: RemovalCommand & CommandEnvelope):
   // The volumes stay, but their data may be useless without its passwords and keys.
   const secrets = losses.some(({ Kind }) => Kind === "data") ? listSecretLosses(draft, id) : [];
   const labels = services.map(({ spec }) => spec.Labels);
-  return { warnings: passGate([...losses, ...secrets], { command, holder: "none", labels }) };
+  const warnings = passGate([...losses, ...secrets], { command, holder: "none", labels });
+  // A takeover may have no service yet whose removal would cancel the revision.
+  const phase = draft.stack(id)?.takeover?.phase;
+  const revision = phase === "preparing" || phase === "stopping" ? findUnfinishedRevision(draft.stack(id)) : undefined;
+  if (revision !== undefined)
+    putRevision(draft, id, { ...revision, state: "cancelled", finishedAt: now, error: "the stack was removed" });
+  return { warnings };
 }
 
 function listSecretLosses(draft: Draft, stack: string): readonly Loss[] {

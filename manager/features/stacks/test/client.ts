@@ -44,6 +44,7 @@ export class StackClient {
     const backend = {
       view: () => world.state,
       now: () => world.now,
+      queryClientOf: () => undefined,
       signal: new AbortController().signal,
       submit: async (command: Command) => {
         const [result] = world.turn([command]).results;

@@ -1,0 +1,92 @@
+import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { composeLabel } from "../../../model/labels/compose.ts";
+import { volumeSharingLabel } from "../../../model/labels/volume-sharing.ts";
+import { toDormantPolicy, toServiceKey } from "../../../model/stack/compose-takeover.ts";
+import type { TaskItem } from "../../../model/task/assignment.ts";
+import type { ContainerEvent } from "../../engine/engine.ts";
+import type { FeatureHost } from "../../io/feature.ts";
+import { findSharedData } from "../../io/volumes/writers.ts";
+import { label } from "../../naming.ts";
+
+/**
+ * Kills a container of Docker Compose that starts on the data of the task that has replaced it, as happens if a cron job
+ * or a systemd unit still runs `docker compose up`. The engine has no way to deny that start.
+ */
+export class ComposeWriterWatcher {
+  readonly #host: FeatureHost;
+  #watching: Promise<void> | undefined;
+
+  constructor(host: FeatureHost) {
+    this.#host = host;
+  }
+
+  /** Subscribes to the engine's events, unless the previous subscription still works. */
+  ensureWatching(): void {
+    this.#watching ??= this.#watch()
+      .catch((error: unknown) => this.#logFailure("failed to watch the containers of Docker Compose", error))
+      .finally(() => {
+        this.#watching = undefined;
+      });
+  }
+
+  async idle(): Promise<void> {
+    await this.#watching;
+  }
+
+  async #watch(): Promise<void> {
+    const { engine, signal } = this.#host;
+    const checks = new Set<Promise<unknown>>();
+    try {
+      for await (const event of await engine.events(composeLabel.oneOff, signal)) {
+        if (event.action !== "start" || event.labels[composeLabel.oneOff] !== "False") continue;
+        // Compose starts several containers at once, and none may wait for the kill of another.
+        const check: Promise<unknown> = this.#check(event)
+          .catch((error: unknown) => this.#logFailure("failed to check a container of Docker Compose", error))
+          .finally(() => checks.delete(check));
+        checks.add(check);
+      }
+    } finally {
+      await Promise.all(checks);
+    }
+  }
+
+  async #check({ containerId, labels }: ContainerEvent): Promise<void> {
+    const { engine } = this.#host;
+    if (label.taskId in labels) return;
+    const key = toServiceKey(labels[composeLabel.service] ?? "");
+    for (const { context } of [...this.#host.listTasks()]) {
+      const { item, container } = context;
+      if (item === undefined || container === undefined) continue;
+      if (item.serviceName !== `${item.serviceLabels[stackLabel]}_${key}`) continue;
+      // A task that is starting may already have checked for other writers.
+      const isWriter =
+        container.state === "running" || (container.state === "created" && item.desiredState === "running");
+      const data = isWriter ? await findSharedData(engine, item, container.id, containerId) : undefined;
+      if (data !== undefined) return await this.#kill(containerId, item, data);
+    }
+  }
+
+  async #kill(containerId: string, task: TaskItem, data: string): Promise<void> {
+    const { engine, log } = this.#host;
+    // A database that shuts down cleanly writes its outdated state.
+    await engine.signal(containerId, "SIGKILL");
+    const containers = (await engine.compose.listProjects()).flatMap((project) => project.containers);
+    const killed = containers.find(({ id }) => id === containerId);
+    log("warn", "killed a container of Docker Compose, because a task writes to the same data", {
+      container: killed?.name ?? containerId,
+      service: task.serviceName,
+      data,
+      fix: `disable the job that runs "docker compose up", remove the stack first, or set the label ${volumeSharingLabel}=on if both may write`,
+    });
+    // After a reboot, the container would start first, and the task would wait for it.
+    if (killed !== undefined)
+      await engine.compose.setRestartPolicy(containerId, toDormantPolicy({ ...killed, isRunning: true }));
+  }
+
+  #logFailure(message: string, error: unknown): void {
+    if (!this.#host.signal.aborted && !isEngineError(error, "away") && !isEngineError(error, "absent"))
+      this.#host.log("warn", message, { reason: getErrorMessage(error) });
+  }
+}
