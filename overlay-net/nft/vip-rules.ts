@@ -75,6 +75,8 @@ export function buildBaseChains(family: IpFamily): readonly Script[] {
     // Direct connections stay open, because the members of a set need them for replication.
     script`  ${ip} daddr @secondaries meta l4proto tcp ct status dnat ct direction original reject with tcp reset`,
     script`}`,
+    // A request from a fenced task takes effect even without a reply, and may renew its lease. The resets arrive on lo.
+    script`chain fence { type filter hook input priority 0; ${ip} saddr @empty iifname != "lo" drop; }`,
   ];
 }
 

@@ -145,6 +145,21 @@ export const failureScenarios: Readonly<Record<string, (cluster: NamespaceCluste
     );
   },
 
+  "delivers no packet from a fenced task": async (cluster) => {
+    const { task1, task2 } = cluster.at;
+    const fenced = [{ address: "10.0.1.12", networkId: asId<"network">("n-app") }];
+    await cluster.assign((item) => (item.kind === "peer" && item.slice === 2 ? { ...item, fenced } : item));
+    await task1.sh(`nft 'table inet fault {
+      chain arriving { type filter hook input priority -10; udp dport 9 counter; }
+      chain delivered { type filter hook input priority 10; udp dport 9 counter; }; }'`);
+    const count = async (chain: string): Promise<string | undefined> =>
+      /packets (\d+)/.exec(await task1.sh(`nft list chain inet fault ${chain}`))?.[1];
+    await task2.sh(`bash --norc -c 'for host in 10.0.1.11 fd60::b; do echo renew >/dev/udp/$host/9; done'`);
+    await until({ what: "both packets", timeoutMs: 30_000 }, async () => (await count("arriving")) === "2");
+    assert.equal(await count("delivered"), "0");
+    await task1.sh("nft delete table inet fault");
+  },
+
   "sends nothing to a task that only its own node has found to be down": async (cluster) => {
     await cluster.assign((item) => (item.kind === "task" && item.id === "t2" ? { ...item, isDown: true } : item));
     await waitForBackend(cluster, false);
