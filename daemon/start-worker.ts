@@ -101,6 +101,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
         if (self.trust !== undefined) context.onRoots(self.trust);
       },
       onCertificateRejected: context.onCertificateRejected,
+      onStateDiskHang: () => context.onStateDiskHang?.(),
       onFatal,
     });
     return {

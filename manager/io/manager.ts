@@ -380,8 +380,8 @@ export class Manager {
   }
 
   /**
-   * Transfers leadership before a graceful shutdown, so that the other managers do not wait for an election timeout.
-   * Does nothing on a follower.
+   * Transfers leadership before a graceful shutdown, or if the disk hangs, so that the other managers do not wait for a
+   * timeout. Does nothing on a follower.
    */
   async transferLeadership(): Promise<void> {
     const { role, members } = this.raft.status();
@@ -390,7 +390,7 @@ export class Manager {
       .transferLeadership(undefined, { signal: AbortSignal.timeout(transferTimeoutMs) })
       .catch((error: unknown) => {
         // The failure is not fatal. The other managers will elect a leader about a second later.
-        this.#options.log("warn", "failed to transfer leadership before shutdown", { error: getErrorMessage(error) });
+        this.#options.log("warn", "failed to transfer leadership", { error: getErrorMessage(error) });
       });
   }
 

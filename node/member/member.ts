@@ -631,6 +631,8 @@ export class Member {
       onDesiredRole: (role) => this.#roles.reconcile(role),
       onRoots: (trust) => this.certificates.renewal.setTrustedRoots(trust),
       onCertificateRejected: () => this.certificates.renewal.onCertificateRejected(),
+      // A leader cannot act on this fault, and Raft would need several more seconds to detect it.
+      onStateDiskHang: () => void this.#manager?.transferLeadership(),
     });
   }
 

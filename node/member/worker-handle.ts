@@ -31,6 +31,7 @@ interface WorkerContext {
   readonly onRoots: (trust: TrustItem) => void;
   /** Called when a manager rejects this node's certificate. */
   readonly onCertificateRejected: () => void;
+  readonly onStateDiskHang?: () => void;
 }
 
 /** A handle to the running worker. */

@@ -25,8 +25,8 @@ function run(durationMs: number, link: Link, nodeCount = 1) {
   return { changes, probes };
 }
 
-function loseRandomly(rate: number, untilMs = Number.POSITIVE_INFINITY): Link {
-  let state = 1;
+function loseRandomly(rate: number, untilMs = Number.POSITIVE_INFINITY, seed = 1): Link {
+  let state = seed;
   return (now) => {
     state = (state * 48_271) % 2_147_483_647; // The Park-Miller pseudorandom number generator.
     return now < untilMs && state / 2_147_483_647 < rate ? undefined : 1;
@@ -56,6 +56,14 @@ test("reports 20% packet loss within 45 seconds, and until the loss ends", () =>
   expect(changes.map(([, state]) => state)).toEqual(["lossy", 0]);
   expect(changes[0]?.[0]).toBeLessThan(45_000);
   expect(changes[1]?.[0]).toBeGreaterThan(600_000);
+});
+
+test("usually reports a loss of 30% in each direction within ten seconds", () => {
+  const times = Array.from({ length: 100 }, (_, index) => {
+    const { changes } = run(60_000, loseRandomly(1 - 0.7 ** 2, undefined, 1_000_003 * (index + 1)));
+    return changes.find(([, state]) => state === "lossy")?.[0] ?? Number.POSITIVE_INFINITY;
+  });
+  expect(times.filter((at) => at <= 10_000).length).toBeGreaterThan(80);
 });
 
 test("reports a link that is down for eight of twelve seconds at its second outage, and for a minute afterwards", () => {

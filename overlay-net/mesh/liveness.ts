@@ -18,7 +18,7 @@ export const probeIntervalMs = 2_000;
 /** The interval grows with the cluster size to keep the probe rate low. */
 const intervalMsPerNode = 50;
 /** A node that may be losing packets is probed more often, to get enough samples. */
-const samplingIntervalMs = 500;
+const samplingIntervalMs = { suspect: 200, lossy: 500 } as const;
 /**
  * Packet loss is measured as the number of gaps between the latest responses. Consecutive lost probes are one gap, so
  * that a short interruption does not count as packet loss.
@@ -136,8 +136,8 @@ export class LivenessTracker {
     node.dueAt = node.sentAt + this.#getIntervalMs(node);
   }
 
-  #getIntervalMs({ gaps }: ProbeState): number {
-    const intervalMs = gaps.length > 0 ? samplingIntervalMs : probeIntervalMs;
+  #getIntervalMs({ gaps, isLossy }: ProbeState): number {
+    const intervalMs = gaps.length > 0 ? samplingIntervalMs[isLossy ? "lossy" : "suspect"] : probeIntervalMs;
     return Math.max(intervalMs, this.#nodes.size * intervalMsPerNode);
   }
 }

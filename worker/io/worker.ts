@@ -109,6 +109,8 @@ export interface WorkerOptions extends FeatureOptions {
   onAssignments?(assignments: Assignments): void;
   /** Called when a manager rejects this node's certificate. */
   onCertificateRejected?(): void;
+  /** Called when the disk of skeind's state directory has started to hang. */
+  onStateDiskHang?(): void;
   /** Called when part of the worker has failed unexpectedly and the process should exit. */
   onFatal(error: unknown): void;
 }
@@ -305,6 +307,7 @@ class WorkerImpl implements Worker {
       stateDir: options.daemonStateDir ?? options.stateDir,
       engineDirectory: async () => (await engine.info()).directory,
       onChange: (fields) => this.#session.updateDescription(fields),
+      onStateDiskHang: () => options.onStateDiskHang?.(),
     });
     // A manager that a recovery has replaced may boot again, and would stop the tasks of the recovered cluster.
     let { listedManagers = [] } = savedState;

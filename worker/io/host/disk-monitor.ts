@@ -17,10 +17,14 @@ export interface DiskMonitorOptions {
   readonly diskOf?: typeof openDisk;
   /** Receives the fields that have changed. */
   readonly onChange: (fields: DiskFields) => void;
+  /** Called when the disk of the state directory has started to hang. */
+  readonly onStateDiskHang?: () => void;
   readonly log: Log;
 }
 
 const periodMs = 3_000;
+/** A database's lease starts to expire only after the hang has been detected, so this period delays its failover. */
+const probePeriodMs = 2_000;
 /**
  * The engine is asked for its directory only once per this many disk checks. The directory rarely changes, and querying
  * the engine costs far more than a statfs call.
@@ -52,13 +56,16 @@ export class DiskMonitor {
   /** Checks the disks every few seconds until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     // A hung disk can block the check of the free space, and the engine.
-    await Promise.all([this.#repeat(() => this.check(), signal), this.#repeat(() => this.probe(signal), signal)]);
+    await Promise.all([
+      this.#repeat(() => this.check(), periodMs, signal),
+      this.#repeat(() => this.probe(signal), probePeriodMs, signal),
+    ]);
   }
 
-  async #repeat(action: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  async #repeat(action: () => Promise<void>, delayMs: number, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await action();
-      await waitCoalesced(periodMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
+      await waitCoalesced(delayMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
     }
   }
 
@@ -85,7 +92,7 @@ export class DiskMonitor {
   }
 
   #reportFaults(): void {
-    const { onChange, log } = this.#options;
+    const { stateDir, onChange, onStateDiskHang, log } = this.#options;
     const list = (state: DiskState): readonly string[] =>
       this.#directories.filter((directory) => this.#probes.get(directory)?.state === state);
     const faults = { hungDisks: list("hung"), readOnlyDisks: list("read-only") };
@@ -96,6 +103,7 @@ export class DiskMonitor {
     if (readOnly !== "") log("error", "writes fail: the disk is read-only", { directories: readOnly });
     if (hung + readOnly === "") log("info", "the disks accept writes again", {});
     onChange(faults);
+    if (faults.hungDisks.includes(stateDir)) onStateDiskHang?.();
   }
 
   async check(): Promise<void> {

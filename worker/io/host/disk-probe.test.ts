@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, statSync, utimesSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setImmediate } from "node:timers/promises";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { DiskMonitor } from "./disk-monitor.ts";
 import { openDisk, type ProbedDisk } from "./disk-probe.ts";
 
@@ -14,16 +14,18 @@ async function setUp(faulty: "/engine" | "/state") {
   const disk: ProbedDisk = { write: async () => undefined, countWrites: () => 1 };
   const healthy = { ...disk };
   const reports: object[] = [];
+  const onStateDiskHang = vi.fn();
   const monitor = new DiskMonitor({
     stateDir: "/state",
     engineDirectory: async () => "/engine",
     spaceOf: async () => ({ size: 2 ** 40, used: 0, inodes: 0 }),
     diskOf: (directory) => (directory === faulty ? disk : healthy),
     onChange: (fields) => reports.push(fields),
+    onStateDiskHang,
     log: () => undefined,
   });
   await monitor.check();
-  return { disk, monitor, reports };
+  return { disk, monitor, reports, onStateDiskHang };
 }
 
 test.each([
@@ -50,6 +52,17 @@ test.each([
     { hungDisks: ["/engine"], readOnlyDisks: [] },
     { hungDisks: [], readOnlyDisks: [] },
   ]);
+});
+
+test.each([
+  ["/state", 1],
+  ["/engine", 0],
+] as const)("notifies the manager only of a hang of its own disk: %s", async (faulty, count) => {
+  const { disk, monitor, onStateDiskHang } = await setUp(faulty);
+  disk.write = () => new Promise(() => undefined);
+  await monitor.probe(signal, () => setImmediate());
+  await monitor.probe(signal, () => setImmediate());
+  expect(onStateDiskHang).toHaveBeenCalledTimes(count);
 });
 
 test("does not report a slow disk that keeps completing other writes", async () => {
