@@ -93,6 +93,11 @@ test("sends only one alert and one resolution when two managers survive", async 
   expect(await watch(600)).toEqual([resolved("m2")]);
 });
 
+test("does not claim a loss of quorum when the other managers could have one", async () => {
+  await start(2, now);
+  expect(await watch(600)).toEqual([expect.stringContaining("The cluster has lost quorum, or m2 is cut off")]);
+});
+
 test("sends no alert for repeated elections that each take less than 30 seconds", async () => {
   const manager = await start(1);
   for (let round = 0; round < 5; round += 1) {
