@@ -29,16 +29,23 @@ async function flap({ lab }: DiskShop, host: string): Promise<void> {
   }
 }
 
-/** Only the leader's clock can affect other servers, so this restarts the other managers until the host leads. */
+function restart({ lab }: DiskShop, host: string): Promise<void> {
+  return lab.stopAgent(host).then(() => lab.start(host));
+}
+
+/** Only the leader's clock can affect other servers. */
 async function makeLeaderWithFakeClock(shop: DiskShop, host: string): Promise<void> {
-  const { lab } = shop;
-  const restart = (name: string): Promise<void> => lab.stopAgent(name).then(() => lab.start(name));
-  lab.setClock(host, "+0");
-  await restart(host);
+  shop.lab.setClock(host, "+0");
+  await restart(shop, host);
+  await makeLeader(shop, host);
+}
+
+/** Restarts the other managers until the host is the leader. */
+async function makeLeader(shop: DiskShop, host: string): Promise<void> {
   await until({ what: `${host} to be the leader`, timeoutMs: 180_000, everyMs: 1_000 }, async () => {
     const nodes = await shop.sh(host, "skein node ls --format '{{.Hostname}} {{.ManagerStatus}}'").catch(() => "");
     const leader = servers.find((name) => nodes.includes(`${name} Leader`));
-    if (leader !== undefined && leader !== host && !nodes.includes("Unreachable")) await restart(leader);
+    if (leader !== undefined && leader !== host && !nodes.includes("Unreachable")) await restart(shop, leader);
     return leader === host;
   });
 }
@@ -57,14 +64,12 @@ sys.exit(not is_full)`;
 
 export const partialFaults: readonly Case[] = [
   defineFault("full-disk", keepDiskFull, { repair: ({ lab }, [host = ""]) => lab.freeDisk(host) }),
-  defineFault("hanging-disk", ({ lab }, host) => lab.withFrozenDisk(host, () => setTimeout(faultMs))),
+  defineFault("hanging-disk", ({ lab }, host) => lab.withFrozenDisk(host, () => setTimeout(faultMs)), {
+    prepare: makeLeader,
+  }),
   defineFault("read-only-disk", ({ lab }, host) => lab.breakDisk(host).then(() => setTimeout(faultMs)), {
     repair: ({ lab }, [host = ""]) => lab.repairDisk(host).then(() => lab.start(host)),
   }),
-  defineFault("packet-loss", ({ lab }, host) => lab.drop(host, 30).then(() => setTimeout(faultMs)), {
-    repair: ({ lab }, [host = ""]) => lab.drop(host, 0),
-  }),
-  defineFault("flapping-link", flap),
   defineFault(
     "wrong-clock",
     ({ lab }, host) => {
@@ -85,4 +90,9 @@ export const partialFaults: readonly Case[] = [
     },
     { prepare: ({ lab }, host) => lab.takeSnapshot(host).then(() => setTimeout(20_000)) },
   ),
+  // These faults come last, because Raft's adaptive timeouts slow down elections for minutes afterwards.
+  defineFault("flapping-link", flap),
+  defineFault("packet-loss", ({ lab }, host) => lab.drop(host, 30).then(() => setTimeout(faultMs)), {
+    repair: ({ lab }, [host = ""]) => lab.drop(host, 0),
+  }),
 ];
