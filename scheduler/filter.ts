@@ -233,7 +233,7 @@ const conditionFilters = conditionKinds
   .map((kind) => {
     const getReasons = (node: Node): readonly string[] =>
       getConditions(node)
-        .filter((condition) => condition.kind === kind && getEffects(condition).lastResortFor === "all")
+        .filter((condition) => condition.kind === kind && getEffects(node, condition).lastResortFor === "all")
         .map(formatCause);
     return createNodeFilter({
       name: "condition",

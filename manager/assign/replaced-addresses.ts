@@ -24,7 +24,7 @@ export function listReplacedAddresses(view: IndexedView, node: Node): readonly T
 
 export function cannotStopTasks(node: Node | undefined): boolean {
   if (node === undefined) return false;
-  return isDownOrLocked(node) || findCondition(node, ({ evacuates }) => evacuates === "all") !== undefined;
+  return isDownOrLocked(node) || findCondition(node, (effects) => effects.cannotStopTasks) !== undefined;
 }
 
 /** Whether clients may still have connections to the task, although it should stop or its node has gone down. */

@@ -35,6 +35,37 @@ const hang = ["describe w1 hang=stuck", "wait 10000"];
 const isolate = ["describe w1 mesh=none", "describe w2 unreachable=w1", "wait 15000"];
 const workElsewhere = "work w2 w3 w4";
 
+describe("packet loss", () => {
+  const lose = ["describe w1 lossy=m1,w2,w3,w4", "describe w2 lossy=w1", "describe w3 lossy=w1", "wait 5000"];
+
+  test("moves a stateless task when two other nodes confirm the loss", () => {
+    const { play, listRunning, listConditions } = startCluster();
+    expect(play(...lose)).toContain("web.1b assigned on w2 for=web.1a");
+    expect(listConditions()).toEqual(["w1 packet-loss active"]);
+    play(workElsewhere);
+    expect(listRunning()).toEqual(["w2"]);
+  });
+
+  test("does not keep an update of a global service away from the node", () => {
+    const { play } = startCluster("global");
+    expect(play("work", ...lose, "update web image=web:2 parallel=0")).toMatch(/assigned on w1/);
+  });
+});
+
+describe("a hung disk", () => {
+  test("moves a stateless task, which would block on its next lines of output", () => {
+    const { play, listRunning } = startCluster();
+    expect(play("describe w1 hung=/data")).toContain("web.1b assigned on w2 for=web.1a");
+    play(workElsewhere);
+    expect(listRunning()).toEqual(["w2"]);
+  });
+
+  test("moves no task when most disks hang", () => {
+    const { play } = startCluster();
+    expect(play(...["w2", "w3", "w4", "w1"].map((name) => `describe ${name} hung=/data`))).not.toContain("web");
+  });
+});
+
 describe("a hung runtime", () => {
   test("moves a stop-first task after the delay, and stops it only when its successor runs", () => {
     const { play, listRunning, listConditions } = startCluster();
@@ -149,7 +180,6 @@ describe("network faults", () => {
     [["w2 unreachable=m1,w1,w3,w4"], ["w2 peer-unreachable unconfirmed"]],
     [["w2 unreachable=w1", "w3 unreachable=w1"], ["w1 peer-unreachable active"]],
     [["w2 lossy=w1"], ["w2 packet-loss unconfirmed"]],
-    [["w1 lossy=m1,w2,w3,w4", "w2 lossy=w1", "w3 lossy=w1"], ["w1 packet-loss active"]],
     [["w1 memory=low"], ["w1 low-memory active"]],
   ])("turns the reports %j into %j, and moves nothing", (reports, expected) => {
     const { play, listConditions } = startCluster();

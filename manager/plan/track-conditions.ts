@@ -26,7 +26,8 @@ export function trackConditions(draft: Draft, { clusterIndex, now }: PlanContext
   const conditionsByNode = new Map<Node, readonly NodeCondition[]>();
   for (const kind of conditionKinds) {
     const affected = evidenceByKind.get(kind) ?? [];
-    const isWidespread = conditionRules[kind].evacuates !== undefined && affected.length * 2 >= connectedCount;
+    const affectedCount = affected.filter(({ node }) => node.status.state !== "down").length;
+    const isWidespread = conditionRules[kind].evacuates !== undefined && affectedCount * 2 >= connectedCount;
     for (const evidence of affected) {
       const condition = buildCondition(evidence, isWidespread, now);
       conditionsByNode.set(evidence.node, [...(conditionsByNode.get(evidence.node) ?? []), condition]);

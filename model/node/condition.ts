@@ -13,6 +13,8 @@ export interface ConditionEffects {
   readonly isAvoided?: true;
   /** These tasks move to other nodes, if they are stateless and another node can run them. */
   readonly evacuates?: TaskScope;
+  /** A stop on the node may never finish, so nothing waits for it. */
+  readonly cannotStopTasks?: true;
   /** When the node reconnects, the running replacements of its tasks are kept. */
   readonly keepsReplacements?: true;
   /** A member of a set stops on this node, if the other members can serve without it. */
@@ -35,7 +37,14 @@ const rules = {
     lastResortFor: "all",
     withdrawsMembers: true,
   },
-  "runtime-hung": { label: "runtime hung", level: "error", delayMs: 10_000, lastResortFor: "all", evacuates: "all" },
+  "runtime-hung": {
+    label: "runtime hung",
+    level: "error",
+    delayMs: 10_000,
+    lastResortFor: "all",
+    evacuates: "all",
+    cannotStopTasks: true,
+  },
   "no-data-path": {
     label: "no data path",
     level: "error",
@@ -43,11 +52,26 @@ const rules = {
     lastResortFor: "networked",
     evacuates: "networked",
   },
-  "disk-hung": { label: "disk hung", level: "error", delayMs: 0, isAvoided: true, withdrawsMembers: true },
+  "disk-hung": {
+    label: "disk hung",
+    level: "error",
+    delayMs: 0,
+    lastResortFor: "all",
+    evacuates: "all",
+    cannotStopTasks: true,
+    withdrawsMembers: true,
+  },
   "raft-blocked": { label: "Raft blocked", level: "error", delayMs: 0 },
   "starts-fail": { label: "starts fail", level: "error", delayMs: 0, isAvoided: true },
   "peer-unreachable": { label: "peer unreachable", level: "error", delayMs: 20_000 },
-  "packet-loss": { label: "packet loss", level: "warning", delayMs: 5_000, isAvoided: true, withdrawsMembers: true },
+  "packet-loss": {
+    label: "packet loss",
+    level: "warning",
+    delayMs: 5_000,
+    lastResortFor: "all",
+    evacuates: "all",
+    withdrawsMembers: true,
+  },
   flapping: { label: "flapping", level: "warning", delayMs: 0, isAvoided: true, keepsReplacements: true },
   "low-memory": { label: "low memory", level: "warning", delayMs: 30_000, isAvoided: true },
 } as const satisfies Record<string, ConditionRule>;
@@ -83,10 +107,13 @@ export function getConditions(node: Node): readonly NodeCondition[] {
   return [{ kind: "disk-full", since: node.meta.updatedAt, detail, state: "active" }, ...stored];
 }
 
-export function getEffects({ kind, state }: NodeCondition): ConditionEffects {
+export function getEffects(node: Node, { kind, state }: NodeCondition): ConditionEffects {
+  // A stalled Raft log may also be due to a slow link.
+  if (kind === "disk-hung" && !hasHungDisk(node)) return { isAvoided: true };
   const rule = conditionRules[kind];
   if (state === "active") return rule;
-  return state === "widespread" ? { isAvoided: true } : {};
+  // The withdrawal of a member has its own safeguard, which counts the healthy members instead of the nodes.
+  return state === "widespread" ? { isAvoided: true, ...(rule.withdrawsMembers && { withdrawsMembers: true }) } : {};
 }
 
 /** Returns the node's first condition whose effects match. */
@@ -94,14 +121,12 @@ export function findCondition(
   node: Node | undefined,
   matches: (effects: ConditionEffects) => boolean | undefined,
 ): NodeCondition | undefined {
-  return node && getConditions(node).find((condition) => matches(getEffects(condition)));
+  return node && getConditions(node).find((condition) => matches(getEffects(node, condition)));
 }
 
-/** Returns the condition that makes members leave the node. A stalled Raft log may also be due to a slow link. */
+/** Returns the condition that makes members leave the node. */
 export function findMemberFault(node: Node): NodeCondition | undefined {
-  return getConditions(node).find(
-    (condition) => getEffects(condition).withdrawsMembers && (condition.kind !== "disk-hung" || hasHungDisk(node)),
-  );
+  return findCondition(node, ({ withdrawsMembers }) => withdrawsMembers);
 }
 
 /** Like `findMemberFault`, but includes packet loss that is still pending or unconfirmed. */

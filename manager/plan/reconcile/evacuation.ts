@@ -32,7 +32,7 @@ export function getEvacuationTime(task: Task, node: Node, service: ConfiguredSer
 
 /** Returns the time from which a successor no longer waits for this task, because the node cannot stop any task. */
 export function getAbandonTime(task: Task, node: Node, service: ConfiguredService, view: View): Instant {
-  const condition = findCondition(node, ({ evacuates }) => evacuates === "all");
+  const condition = findCondition(node, (effects) => effects.cannotStopTasks);
   return getDepartureTime(task, condition, service, view);
 }
 

@@ -61,7 +61,7 @@ export function reconcileGlobal(
  */
 function isPaused({ wanted }: Slot, node: Node | undefined): boolean {
   const isPrepared = node?.status.state === "ready" && wanted.some((task) => isSuccessor(task) && isAssigned(task));
-  const isHung = findCondition(node, ({ evacuates }) => evacuates === "all") !== undefined;
+  const isHung = findCondition(node, (effects) => effects.cannotStopTasks) !== undefined;
   return (!acceptsNewTasks(node) || isHung) && !isPrepared;
 }
 

@@ -15,6 +15,7 @@ import type { FaultKind, NodeFaults } from "./node-faults.ts";
 const causes: Partial<Record<ConditionKind, FaultKind>> = {
   "runtime-hung": "hang",
   "no-data-path": "isolated",
+  "disk-hung": "frozen",
   "starts-fail": "starts",
   "low-memory": "memory",
 };
@@ -78,8 +79,7 @@ export class FaultInvariants {
   }
 
   #checkTask(state: State, task: Task, before: Task | undefined): void {
-    const situation = checkWithdrawal(state, this.#faults, task, before);
-    if (situation !== undefined) this.#reached.add(situation);
+    for (const situation of checkWithdrawal(state, this.#faults, task, before)) this.#reached.add(situation);
     if (before === undefined && task.replaces?.reason === "evacuation") this.#checkEvacuation(state, task);
     // A hung node is the last resort of other tasks, but a move to such a node gains nothing.
     if (
@@ -99,7 +99,9 @@ export class FaultInvariants {
     const old = replaces && state.task(replaces.taskId);
     const node = old && getNode(state, old);
     if (old === undefined || node === undefined || !hasNoOtherReasonToMove(old, node)) return;
-    const kind = (["runtime-hung", "no-data-path"] as const).find((other) => isActive(node, other));
+    const kind = (["runtime-hung", "no-data-path", "disk-hung", "packet-loss"] as const).find((other) =>
+      isActive(node, other),
+    );
     assertInvariant(kind !== undefined, `${old.id} was moved off the healthy node ${node.id}`);
     assertInvariant(isInMinority(state, kind), `${old.id} was moved although half of the nodes have ${kind}`);
     assertInvariant(mayRunTwice(state, old), `${old.id} was moved although it must not run twice`);
@@ -109,7 +111,8 @@ export class FaultInvariants {
 
 /** Whether a successor may start although this task has not stopped, because its node cannot stop any task. */
 export function isLeftOnHungNode(state: State, task: Task): boolean {
-  return isActive(getNode(state, task), "runtime-hung") && mayRunTwice(state, task);
+  const node = getNode(state, task);
+  return (isActive(node, "runtime-hung") || isActive(node, "disk-hung")) && mayRunTwice(state, task);
 }
 
 function hasNoOtherReasonToMove(task: Task, node: Node): boolean {

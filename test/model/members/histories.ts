@@ -50,9 +50,10 @@ export function addMemberFaults(random: Random, lines: readonly string[]): reado
       : affected.map((name) => `impair ${name} ${kind}`);
     return [...faults, `wait ${random.pick([700, 11_000, 61_000])}`];
   };
+  // The first episode meets a complete set, which the later episodes rarely do.
   return lines.flatMap((line, index) => [
     line,
-    ...(index >= setupLength && random.chance(0.2) ? generateEpisode() : []),
+    ...(index === setupLength || (index > setupLength && random.chance(0.2)) ? generateEpisode() : []),
   ]);
 }
 

@@ -5,17 +5,16 @@ import { assertInvariant } from "../invariant.ts";
 
 /* Checks the withdrawal of members against the real faults of their nodes. */
 
-/** Checks a task that an entry has changed. Returns the situation that it has checked, if any. */
-export function checkWithdrawal(state: State, faults: NodeFaults, task: Task, before?: Task): string | undefined {
+/** Checks a task that an entry has changed. Returns the situations that it has checked. */
+export function checkWithdrawal(state: State, faults: NodeFaults, task: Task, before?: Task): readonly string[] {
   const { id, nodeId, withdrawal } = task;
-  if (nodeId === undefined || before === undefined) return undefined;
-  if (withdrawal === undefined) return before.withdrawal && `a ${before.withdrawal.state} member returns`;
-  if (withdrawal.state === "recalled") return "a member is recalled";
-  if (task.isAbandoned === true) {
-    assertInvariant(!isLive(task), `${id} is fenced, although it should run`);
-    return "a withdrawn member is fenced";
-  }
-  if (before.desiredState !== "running" || task.desiredState !== "shutdown") return undefined;
+  if (nodeId === undefined || before === undefined) return [];
+  if (withdrawal === undefined) return before.withdrawal ? [`a ${before.withdrawal.state} member returns`] : [];
+  if (withdrawal.state === "recalled") return ["a member is recalled"];
+  // A member on a hung disk is withdrawn and fenced in one entry.
+  const fenced = task.isAbandoned === true ? ["a withdrawn member is fenced"] : [];
+  assertInvariant(fenced.length === 0 || !isLive(task), `${id} is fenced, although it should run`);
+  if (before.desiredState !== "running" || task.desiredState !== "shutdown") return fenced;
   const hadFault = memberFaults.some((kind) => faults.hasEverHad(nodeId, kind));
   assertInvariant(hadFault || faults.hasEverHadLoss, `${id} was withdrawn from the healthy node ${nodeId}`);
   const others = listOtherMembers(state, task).filter((other) => !hasBrokenDisk(state, other));
@@ -23,7 +22,7 @@ export function checkWithdrawal(state: State, faults: NodeFaults, task: Task, be
     others.length * 2 > countReplicas(state, task),
     `${id} was withdrawn next to ${others.length} members`,
   );
-  return `a member is withdrawn because of ${withdrawal.cause}`;
+  return [...fenced, `a member is withdrawn because of ${withdrawal.cause}`];
 }
 
 /** Call this after the faults have lasted for a minute. */
