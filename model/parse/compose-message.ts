@@ -1,4 +1,10 @@
-import type { ComposeContainer, ComposeMount, ComposeProject, UnusedComposeVolume } from "../stack/compose-takeover.ts";
+import type {
+  ComposeContainer,
+  ComposeMount,
+  ComposeProject,
+  ComposeSettings,
+  UnusedComposeVolume,
+} from "../stack/compose-takeover.ts";
 import { boundedString, count, type Field, flag, list, objectSchema, readDocument } from "./schema.ts";
 
 /* These functions validate a node's replies about Docker Compose. They throw BAD_REQUEST. */
@@ -10,6 +16,9 @@ function printable(maxLength: number): Field<string> {
 }
 
 const [name, path] = [printable(512), printable(4_096)];
+
+/** Linux limits each argument and each environment variable to 128 KiB. */
+const strings = list(boundedString(131_072));
 
 const container = objectSchema<ComposeContainer>(
   {
@@ -28,6 +37,10 @@ const container = objectSchema<ComposeContainer>(
     ),
     ports: list(count, 65_535),
     openPorts: list(name, 65_535),
+    settings: objectSchema<ComposeSettings>(
+      { env: strings, imageEnv: strings, command: strings, imageCommand: strings },
+      { defaults: { env: [], imageEnv: [], command: [], imageCommand: [] } },
+    ),
     mounts: list(
       objectSchema<ComposeMount>(
         { source: path, target: path, isWritable: flag },

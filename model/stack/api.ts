@@ -295,6 +295,6 @@ export interface ComposeProjectSummary {
     readonly Image: string;
     readonly Digest?: string;
     /** `Source` is the name of a volume, or a host path. */
-    readonly Mounts: readonly { readonly Source: string; readonly Target: string }[];
+    readonly Mounts: readonly { readonly Source: string; readonly Target: string; readonly RW: boolean }[];
   }[];
 }

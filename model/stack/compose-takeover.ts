@@ -36,6 +36,16 @@ export interface ComposeContainer {
   /** The ports that the running container publishes on all addresses, such as `5432:5432/tcp`. */
   readonly openPorts: readonly string[];
   readonly mounts: readonly ComposeMount[];
+  /** Only for the comparison with the file. A stored takeover omits the settings, because they include passwords. */
+  readonly settings?: ComposeSettings;
+}
+
+/** The container's values include those that it has inherited from its image. */
+export interface ComposeSettings {
+  readonly env: readonly string[];
+  readonly imageEnv: readonly string[];
+  readonly command: readonly string[];
+  readonly imageCommand: readonly string[];
 }
 
 export interface ComposeMount {

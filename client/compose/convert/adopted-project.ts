@@ -1,5 +1,6 @@
 import { isDataBindMount } from "../../../model/service/mount-kind.ts";
 import type { ComposeProjectSummary } from "../../../model/stack/api.ts";
+import { isWithin } from "../../../model/volume/data-mount.ts";
 import { CliError } from "../../error.ts";
 import type { LoadResult } from "../load/loader.ts";
 import { relative, resolve } from "../path.ts";
@@ -62,10 +63,19 @@ function findNodePaths(
         ? mounts.find(({ Source, Target }) => Target === target && Source.endsWith(localSource.slice(1)))?.Source
         : resolve(adoption.project.Directory || "/", relative(directory, source));
       const isUnchanged = path === source && adoption.nodePaths?.has(source) === true;
-      if (path !== undefined && sources.has(path) && !isUnchanged && staysOnNode(volume, service, adoption))
-        paths.set(source, path);
+      if (path === undefined || !sources.has(path) || isUnchanged) continue;
+      if (isWritten(path, adoption.project) || staysOnNode(volume, service, adoption)) paths.set(source, path);
     }
   return paths;
+}
+
+/** An upload would miss later writes, such as the certificates that one container renews for another container. */
+function isWritten(path: string, { Containers }: ComposeProjectSummary): boolean {
+  return Containers.flatMap(({ Mounts }) => Mounts).some(
+    ({ Source, Target, RW }) =>
+      (isWithin(path, Source) || isWithin(Source, path)) &&
+      isDataBindMount({ Type: "bind", Source, Target, ReadOnly: !RW }),
+  );
 }
 
 function staysOnNode(volume: Volume, service: Service, { stack, files }: Adoption): boolean {

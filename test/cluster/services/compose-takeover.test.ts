@@ -201,7 +201,7 @@ test("keeps a database's port open only if the project has published it on all a
   expect((await run("stack deploy --yes shop")).stderr).toContain("needs an explicit address");
   writeFile({ db: { ...db, ports: ["5432:5432"] }, web, cron });
   expect((await run("stack deploy shop")).stderr).toContain(
-    "port 5432 (PostgreSQL) of shop_db stays open, now on every node",
+    "shop_db keeps port 5432 (PostgreSQL) open, now on every node",
   );
   await mustRun("stack deploy --yes shop");
   await mustRun("stack deploy shop");
@@ -223,6 +223,41 @@ test("names the fix for an external network of the project's engine, and stops n
   writeFileSync(join(cluster.directory, "checkout/compose.yaml"), JSON.stringify(file));
   expect((await run("stack deploy --yes shop")).stderr).toContain("skein network create --attachable proxy-overlay");
   expect(listCompose()).toEqual(original);
+});
+
+test("names the variables, commands and counts in which the file differs from the containers", async () => {
+  const { compose } = w1.engine;
+  const image = { imageEnv: ["PATH=/bin", "MODE=debug"], imageCommand: ["serve"] };
+  const env = ["PATH=/bin", "MODE=production", "KEY=hunter2", "SAME=1"];
+  compose.update("id-web", { settings: { ...image, env, command: ["serve", "--tls"] } });
+  compose.update("id-db", { settings: { ...image, env: image.imageEnv, command: image.imageCommand } });
+  compose.update("id-cron", { isRunning: false });
+  const second = createContainer("web", { id: "id-web-2", name: "shop-web-2" });
+  compose.projects = compose.projects.map((project) => ({ ...project, containers: [...project.containers, second] }));
+  writeFile({ db, cron, web: { ...web, environment: { SAME: "1", KEY: "default" } } });
+  const { stderr } = await run("stack deploy shop");
+  expect(stderr.match(/service shop_\w+ [^:]+/g)?.sort()).toEqual([
+    "service shop_cron starts and keeps restarting, although Compose does not run it",
+    "service shop_web gets 1 of the 2 replicas that Compose runs",
+    "service shop_web gets another command than container shop-web-1 has",
+    "service shop_web gets other values of KEY, MODE than container shop-web-1 has",
+  ]);
+  expect(stderr).not.toContain("hunter2");
+});
+
+test("names an uploaded file, and keeps a read-only path on the node if another container writes to it", async () => {
+  const mounts = [
+    { source: "/srv/shop/data/live", target: "/certs", isWritable: false },
+    { source: "/srv/shop/crontab", target: "/etc/crontab", isWritable: false },
+  ];
+  w1.engine.compose.update("id-cron", { mounts });
+  mkdirSync(join(cluster.directory, "checkout/data/live"), { recursive: true });
+  for (const file of ["data/live/site.pem", "crontab"]) writeFileSync(join(cluster.directory, "checkout", file), "old");
+  writeFile({ db, web, cron: { ...cron, volumes: ["./data/live:/certs:ro", "./crontab:/etc/crontab:ro"] } });
+  const { stderr } = await run("stack deploy shop");
+  expect(stderr).toContain("shop_cron gets your local files instead of /srv/shop/crontab on the server");
+  await mustRun("stack deploy --yes shop");
+  expect(listTasks()[0]).toContain("/srv/shop/data/live");
 });
 
 test("asks for the node if two nodes run the project", async () => {

@@ -147,6 +147,11 @@ describe.each(projects)("project $name", (project) => {
     expect(code).toBe(1);
     expect(stderr).toContain(`stops the containers ${project.name}-db-1, ${project.name}-web-1`);
     expect(stderr).toContain(project === shop ? `the path ${directory}/shop/data` : "the anonymous volume at /data");
+    expect(stderr).not.toMatch(/service \w+ (gets|starts)/);
+    const override = `${directory}/override.yaml`;
+    writeFileSync(override, JSON.stringify({ services: { db: { environment: ["MODE=debug"], command: "true" } } }));
+    const changed = await skeinTry("m1", ...getDeployArgs(project, "-c", override));
+    expect(changed.stderr).toMatch(/gets other values of MODE than .*\n.* gets another command/);
     await expectServedBy(project, "Compose");
   });
 

@@ -17,9 +17,14 @@ import type { InspectResponse, ListResponse, VolumeResponse } from "./responses.
 /** An image that Compose has built has the project's label too, and passes it on to every container. */
 const containerFilter = [label.project, label.configHash, `${label.oneOff}=False`];
 
+interface ProcessConfig {
+  readonly Env?: readonly string[] | null;
+  readonly Cmd?: readonly string[] | null;
+}
+
 type Inspection = InspectResponse & {
   readonly Image: string;
-  readonly Config: { readonly Image: string };
+  readonly Config: ProcessConfig & { readonly Image: string };
   readonly HostConfig: { readonly RestartPolicy?: { readonly Name?: string; readonly MaximumRetryCount?: number } };
   readonly NetworkSettings?: {
     readonly Ports?: Readonly<
@@ -59,7 +64,9 @@ export class DockerComposeEngine implements ComposeEngine {
     if (found === undefined) return [];
     const { Id, Name, Config, State, HostConfig, NetworkSettings, Mounts } = found;
     // The tag may have moved since the container was created, so the image is inspected by its ID.
-    const image = await this.#find<ImageInspection>(`/images/${found.Image}/json`);
+    const image = await this.#find<ImageInspection & { readonly Config?: ProcessConfig | null }>(
+      `/images/${found.Image}/json`,
+    );
     const digest = image && findRegistryDigest(Config.Image, image);
     const { Name: policy, MaximumRetryCount: retries } = HostConfig.RestartPolicy ?? {};
     const bindings = Object.entries(NetworkSettings?.Ports ?? {}).flatMap(([target, hosts]) =>
@@ -86,6 +93,14 @@ export class DockerComposeEngine implements ComposeEngine {
           })),
         ports: [...new Set(tcp.map(({ HostPort }) => Number(HostPort)))],
         openPorts: open.map(({ HostPort, target }) => `${HostPort}:${target}`),
+        ...(image && {
+          settings: {
+            env: Config.Env ?? [],
+            imageEnv: image.Config?.Env ?? [],
+            command: Config.Cmd ?? [],
+            imageCommand: image.Config?.Cmd ?? [],
+          },
+        }),
         mounts: (Mounts ?? [])
           .filter(({ Type }) => Type === "volume" || Type === "bind")
           .map(({ Name: volume, Source, Destination, RW }) => ({

@@ -65,7 +65,7 @@ function summarize(view: View, NodeID: NodeId, project: ComposeProject): Compose
       Service: service,
       Image: image,
       ...(digest !== undefined && { Digest: digest }),
-      Mounts: mounts.map(({ source, target }) => ({ Source: source, Target: target })),
+      Mounts: mounts.map(({ source, target, isWritable }) => ({ Source: source, Target: target, RW: isWritable })),
     })),
   };
 }

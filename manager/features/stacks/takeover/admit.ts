@@ -1,4 +1,5 @@
 import type { Instant } from "../../../../base/clock.ts";
+import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { takeoverLabel } from "../../../../model/labels/takeover.ts";
@@ -44,7 +45,13 @@ export function openTakeover(draft: Draft, request: DeployRequest, now: Instant)
   const specs = request.services.map(({ spec }) => spec);
   requireTakeover(draft, request, source, specs);
   const project = withOriginalPolicies(source.project, earlier);
-  putTakeover(draft, stack, { project, nodeId: source.nodeId, phase: "preparing", startedAt: now, phaseAt: now }, now);
+  const stored = { ...project, containers: project.containers.map((container) => omit(container, ["settings"])) };
+  putTakeover(
+    draft,
+    stack,
+    { project: stored, nodeId: source.nodeId, phase: "preparing", startedAt: now, phaseAt: now },
+    now,
+  );
   const losses = listTakeoverLosses({ stack, project, hostname: getNodeName(draft, source.nodeId), specs });
   return {
     ...withNetworkLabels(request, project),

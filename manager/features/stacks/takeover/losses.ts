@@ -1,7 +1,6 @@
 import type { Loss } from "../../../../model/cluster/loss.ts";
 import { toLossName } from "../../../../model/cluster/loss.ts";
 import { isAnonymousVolumeName } from "../../../../model/cluster/volume.ts";
-import { describeDatabasePort, listOpenDatabasePorts } from "../../../../model/network/database-ports.ts";
 import { isDataMount } from "../../../../model/service/mount-kind.ts";
 import { isScratchPath } from "../../../../model/service/mount-paths.ts";
 import { omitIgnoredData } from "../../../../model/service/outside-data.ts";
@@ -11,11 +10,11 @@ import {
   type ComposeContainer,
   type ComposeMount,
   type ComposeProject,
-  isOpenInProject,
   listReplacedContainers,
   type UnusedComposeVolume,
 } from "../../../../model/stack/compose-takeover.ts";
 import { isHostPath, normalizePath } from "../../../../model/volume/data-mount.ts";
+import { listDifferences } from "./differences.ts";
 import { listAdoptedVolumes } from "./store.ts";
 
 interface Subject {
@@ -72,24 +71,13 @@ export function listTakeoverLosses(subject: Subject): readonly Loss[] {
     Name: toLossName("compose", project.name),
     Message: `stack ${stack} takes over the Compose project ${project.name} on ${hostname}: it ${effects.join(", and ")}. To deploy a separate copy instead, pass --compose-project none`,
   };
-  const ports = specs.flatMap((spec) =>
-    listOpenDatabasePorts(spec)
-      .filter((port) => isOpenInProject(project, spec, port))
-      .map(
-        (port): Loss => ({
-          Kind: "compose",
-          Name: toLossName("compose", `${spec.Name}+${port.TargetPort}`),
-          Message: `${describeDatabasePort(port, spec)} of ${spec.Name} stays open, now on every node: to close it, remove the port from the file, or add 127.0.0.1 to it`,
-        }),
-      ),
-  );
   const hasService = (container: ComposeContainer): boolean =>
     specs.some((spec) => listReplacedContainers(project, spec).includes(container));
   const dropped = new Set(running.filter((container) => !hasService(container)).map(({ service }) => service));
   return [
     // A stopped project under its own name has the volumes that the stack would use anyway.
     ...(running.length === 0 && project.name === stack ? [] : [takeover]),
-    ...ports,
+    ...specs.flatMap((spec) => listDifferences(project, spec)),
     ...[...dropped].map(
       (service): Loss => ({
         Kind: "compose",

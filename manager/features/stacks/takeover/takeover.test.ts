@@ -11,7 +11,8 @@ import { StackCluster } from "../test/cluster.ts";
 
 /* The rules that test/cluster/services/compose-takeover.test.ts cannot reach through the CLI. */
 
-const container = { id: "c", name: "shop-web-1", service: "web", image: "web:1", restartPolicy: "always" };
+const settings = { env: [], imageEnv: [], command: [], imageCommand: [] };
+const container = { id: "c", name: "shop-web-1", service: "web", image: "web:1", restartPolicy: "always", settings };
 let cluster: StackCluster;
 
 beforeEach(() => {
@@ -56,6 +57,11 @@ test("fails a takeover whose node never replies, without creating a service", as
   ]);
   advance(1);
   expect([getTakeover().phase, [...cluster.world.state.services()]]).toEqual(["undoing", []]);
+});
+
+test("does not store the environment variables of Compose's containers", () => {
+  submit();
+  expect(getTakeover().project.containers[0]).not.toHaveProperty("settings");
 });
 
 test("ignores the reply to an earlier phase", () => {
