@@ -90,9 +90,12 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
   test("prepares the standby's node for the task's container, and ignores a failure of that step", async () => {
     const prepareCreate = vi.fn(() => Promise.reject(new Error("injected failure")));
     world.node("w2").engine.prepareCreate = prepareCreate;
-    await refresh({ error: "earlier failure" });
-    await untilStatus(({ Error: error }) => error === undefined);
-    expect(prepareCreate).toHaveBeenCalled();
+    // A scheduled refresh that is already running does not see the earlier failure.
+    await until("a refresh with that step", async () => {
+      await refresh({ error: "earlier failure" });
+      return prepareCreate.mock.calls.length > 0;
+    });
+    expect((await refresh({ error: "earlier failure" })).Error).toBeUndefined();
   });
 
   test("stops pausing the task while its volumes do not change", async () => {
