@@ -30,6 +30,7 @@ import { getRows } from "./leader.ts";
 import { checkMembers } from "./members/member-invariants.ts";
 import { checkMinAvailable } from "./min-available-invariant.ts";
 import { RebootInvariants } from "./reboots/reboot-invariants.ts";
+import type { SimulatedCompose } from "./storage/simulated-compose.ts";
 import { Storage } from "./storage/storage.ts";
 import { toText, Worker } from "./worker.ts";
 
@@ -94,6 +95,10 @@ export class ClusterSimulation {
 
   get disposableStacks(): Set<string> {
     return assertPresent(this.#storage, "the storage").disposableStacks;
+  }
+
+  startCompose(node: string): SimulatedCompose {
+    return assertPresent(this.#storage, "the storage").startCompose(asId(node));
   }
 
   get world(): TestLeader {

@@ -38,3 +38,30 @@ export function generateStackOperations(random: Random): readonly string[] {
   const lines = Array.from({ length: 30 }, () => random.pick(weighted)?.() ?? []).flat();
   return ["join w1", "join w2", "work", "stack admin deploy 0", "work", "wait 6000", "work", "wait 6000", ...lines];
 }
+
+/** Generates attempts to take over the Compose project shop on w1. Users and faults act while each attempt is running. */
+export function generateTakeoverOperations(random: Random): readonly string[] {
+  const pick = (...options: readonly string[]): string => random.pick(options) ?? "";
+  const step = (): string => `busy ${random.below(1_000_000)}`;
+  const service = (): string => pick("shop_db", "shop_web", "shop_worker");
+  const disturbances: readonly (() => string | readonly string[])[] = [
+    () => "compose rm",
+    () => "compose fail",
+    () => pick("leader", "away 30000", "away 700000"),
+    () => [pick("kill w1", "crash w1", "kill w2"), step(), pick("wait 6000", "wait 700000"), step(), "heal"],
+    () => `fault ${random.below(1_000_000)}`,
+    () => [`admin move shop_db 1 ${pick("m1", "w2")}`, "work"],
+    () => `admin ${pick("rm", "restart", "stop")} ${service()}`,
+    () => `admin update ${service()} image=manual:${random.below(1_000_000)}`,
+    () => `stack admin ${pick("rollback", "stop", "restart")}`,
+  ];
+  const disturb = (): readonly string[] =>
+    [Array.from({ length: random.below(4) }, step), random.pick(disturbances)?.() ?? []].flat();
+  const attempt = (version: number): readonly string[] => [
+    `stack admin deploy ${version} ${pick("", "", "atomic", "broken", "invalid")}`.trim(),
+    ...Array.from({ length: random.below(4) }, disturb).flat(),
+    ...(random.chance(0.7) ? ["work", "wait 6000", "work"] : []),
+    ...(random.chance(0.2) ? ["compose rm"] : []),
+  ];
+  return ["join w1", "join w2", "work", "compose up", "work", ...[0, 1, 2].flatMap(attempt)];
+}

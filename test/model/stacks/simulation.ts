@@ -11,6 +11,7 @@ import { findUnfinishedRevision, getPlanId, type StackRevision } from "../../../
 import { isRunning, type Task } from "../../../model/task/task.ts";
 import { assertInvariant } from "../invariant.ts";
 import { ClusterSimulation, type SimulationOptions } from "../simulation.ts";
+import { TakeoverSimulation } from "./takeover.ts";
 
 /** The acceptable images and secrets by service name. They come from the users' requests, never from the stored plans. */
 type Expectation = ReadonlyMap<string, readonly string[]>;
@@ -43,6 +44,7 @@ class StackSimulation {
   readonly #successes = new Set<number>();
   /** The latest revision that has replaced the database's task. */
   #changedData = 0;
+  #takeover: TakeoverSimulation | undefined;
 
   constructor({ reached = new Set(), ...options }: SimulationOptions) {
     this.#reached = reached;
@@ -59,6 +61,10 @@ class StackSimulation {
 
   async take(line: string): Promise<void> {
     const [subject, user = "", verb, version = "", ...flags] = line.split(" ");
+    if (subject === "compose") {
+      this.#takeover ??= new TakeoverSimulation(this.cluster, this.#reached);
+      return this.#takeover.take(user);
+    }
     if (subject !== "stack") return await this.cluster.take(line);
     const client = new StackClient(this.cluster.world, user === "ci" ? deployer : undefined);
     if (verb === "stop" || verb === "start" || verb === "restart") return this.#act(verb, user);
@@ -77,6 +83,7 @@ class StackSimulation {
     }
     const file = createFile(user, version, flags);
     const options = {
+      ...this.#takeover?.prepareDeploy(client),
       Atomic: flags.includes("atomic"),
       Prune: flags.includes("prune"),
       Secrets: [client.toFile("shop_key", version)],
@@ -100,7 +107,9 @@ class StackSimulation {
 
   /** Checks that the last revision ends, and that the last success can be restored. */
   async finish(): Promise<void> {
+    if (this.#takeover !== undefined) await this.cluster.take("heal");
     await this.#settle();
+    this.#takeover?.checkConverged();
     this.#act("start", "admin");
     await this.#settle();
     const { state, step = 0, groups = [] } = this.#state.stack("shop")?.action ?? {};
@@ -113,7 +122,8 @@ class StackSimulation {
     const { Unchanged } = await new StackClient(this.cluster.world).rollBack({ To });
     const last = await this.#settle();
     assertInvariant(Unchanged || last?.state === "succeeded", `the last success was not restored: ${last?.error}`);
-    this.#checkRunning(To);
+    // The rollback has its own expectation, because it may keep a newer secret.
+    this.#checkRunning(Unchanged || last === undefined ? To : last.number);
   }
 
   #isDatabaseRunning(): boolean {
@@ -160,7 +170,8 @@ class StackSimulation {
     for (const { table, row } of changes) {
       if (table === "task" && row?.role.kind === "release" && row.desiredState === "complete") this.#checkRelease(row);
       if (table !== "stack") continue;
-      if (row === undefined) this.#successes.clear();
+      if (row === undefined || row.revisions.length === 0) this.#successes.clear();
+      this.#takeover?.track(row);
       if (row?.action !== undefined) this.#reached.add(`${row.action.kind} ${row.action.state}`);
       const revisions = row?.revisions ?? [];
       assertInvariant(revisions.length <= 10, "the history is not bounded");

@@ -1,8 +1,8 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { Random } from "../../../raft/test/random.ts";
 import { soakSize } from "../../../raft/test/soak.ts";
 import { shrink } from "../run.ts";
-import { generateStackOperations } from "./histories.ts";
+import { generateStackOperations, generateTakeoverOperations } from "./histories.ts";
 import { findStackViolation } from "./simulation.ts";
 
 /* Interleaves stack deploys with other operations. `SEED=n` sets the first history, and `RUNS=n` their number. */
@@ -23,15 +23,26 @@ const situations = [
   "status 403",
 ];
 
-test.each(starts)("upholds the invariants of stack revisions, starting from seed %i", async (start) => {
-  const reached = new Set<string>();
-  for (let seed = start; seed < start + perTest; seed += 1) {
-    const lines = generateStackOperations(new Random(seed));
-    const rule = await findStackViolation(lines, { reached });
-    if (rule !== undefined)
-      expect.fail([rule, `SEED=${seed}`, ...(await shrink(lines, {}, rule, findStackViolation))].join("\n"));
-  }
-  if (start === 0) expect([...reached]).toEqual(expect.arrayContaining(situations));
+const phases = ["preparing", "stopping", "starting", "done", "undoing", "undone", "releasing"];
+
+describe.each([
+  { subject: "stack revisions", generate: generateStackOperations, expected: situations },
+  {
+    subject: "Compose takeovers",
+    generate: generateTakeoverOperations,
+    expected: phases.map((phase) => `takeover ${phase}`),
+  },
+])("$subject", ({ generate, expected }) => {
+  test.each(starts)("uphold the invariants, starting from seed %i", async (start) => {
+    const reached = new Set<string>();
+    for (let seed = start; seed < start + perTest; seed += 1) {
+      const lines = generate(new Random(seed));
+      const rule = await findStackViolation(lines, { reached });
+      if (rule !== undefined)
+        expect.fail([rule, `SEED=${seed}`, ...(await shrink(lines, {}, rule, findStackViolation))].join("\n"));
+    }
+    if (start === 0) expect([...reached]).toEqual(expect.arrayContaining(expected));
+  });
 });
 
 test.each(["3", "1 volume"])("keeps the database when the atomic deploy of version %s fails", async (version) => {

@@ -5,6 +5,7 @@ import { createBackupController } from "../../../manager/features/backups/io/bac
 import { createMoveController } from "../../../manager/features/moves/io/move-controller.ts";
 import { createPreviewController } from "../../../manager/features/previews/io/preview-controller.ts";
 import { createStackController } from "../../../manager/features/stacks/io/stack-controller.ts";
+import { createTakeoverController } from "../../../manager/features/stacks/io/takeover-controller.ts";
 import { createStandbyController } from "../../../manager/features/standby/io/standby-controller.ts";
 import type { Controller, Job, LeaderPort } from "../../../manager/io/controller/controller.ts";
 import { VirtualLeader } from "../../../manager/io/controller/test/virtual-leader.ts";
@@ -36,7 +37,7 @@ interface Message extends Pick<PromiseWithResolvers<unknown>, "resolve" | "rejec
 }
 
 /**
- * Runs the real move, stack, preview, backup and standby controllers for one term. Their commands and their requests to nodes wait in a queue
+ * Runs the real move, stack, takeover, preview, backup and standby controllers for one term. Their commands and their requests to nodes wait in a queue
  * until the simulation delivers them, so that users and faults can act between any two of them.
  */
 export class SimulatedLeader {
@@ -66,6 +67,7 @@ export class SimulatedLeader {
       return [
         createMoveController(port),
         createStackController(port),
+        createTakeoverController(port),
         createPreviewController(port),
         this.#trackLoading(createBackupController(port)),
         this.#trackLoading(createStandbyController(port)),

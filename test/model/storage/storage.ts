@@ -19,6 +19,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import {
   backupJobQuery,
   backupListQuery,
+  composeTakeoverQuery,
   fingerprintsQuery,
   missingPathsQuery,
   missingVolumesQuery,
@@ -31,6 +32,7 @@ import {
 import { type RemovalRequest, volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
+import type { TakeoverOperation } from "../../../model/stack/compose-takeover.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isLive, type Task, type TaskState } from "../../../model/task/task.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
@@ -48,6 +50,7 @@ import { DataInvariant } from "./data-invariant.ts";
 import { DiskSnapshots } from "./disk-snapshots.ts";
 import { checkOperations, checkOperationsEnded, listCompletedMoves } from "./operation-invariants.ts";
 import { checkContainerAccess, checkDataAccess, isDeployerCommand } from "./permission-invariant.ts";
+import { SimulatedCompose } from "./simulated-compose.ts";
 import { noReply, SimulatedLeader } from "./simulated-leader.ts";
 import { SimulatedMover } from "./simulated-mover.ts";
 import { SimulatedNode, SimulatedTarget } from "./simulated-node.ts";
@@ -79,6 +82,7 @@ export class Storage {
   readonly #mover: SimulatedMover;
   readonly #standbys: SimulatedStandbys;
   #leader: SimulatedLeader;
+  #compose: SimulatedCompose | undefined;
   /** The workers that take part in the current step. */
   #reachable: readonly Worker[] = [];
   /** The starting and running containers of all nodes. */
@@ -187,6 +191,12 @@ export class Storage {
       );
       if (isRunning) disk.containers.set(foreignId, idle);
     }
+  }
+
+  /** Runs `docker compose up` for a new project. Its container is one that Skein does not manage. */
+  startCompose(nodeId: NodeId): SimulatedCompose {
+    this.#compose = new SimulatedCompose(this.#getDisk(nodeId), this.#data, foreignId);
+    return this.#compose;
   }
 
   /** Returns a function to call after a restore of the current state, which has no record of later uses of a volume. */
@@ -369,6 +379,10 @@ export class Storage {
         const reply = this.#mover.run(nodeId, body as MoveOperation);
         if ((body as MoveOperation).kind === "install") this.copies.onInstalled(this.#getDisk(nodeId));
         return reply;
+      }
+      case composeTakeoverQuery.topic: {
+        const hasTasks = [...this.#containers.values()].some((container) => container.nodeId === nodeId);
+        return assertPresent(this.#compose, "the Compose project").run(body as TakeoverOperation, hasTasks);
       }
       case standbyOperationChannel:
         return this.#standbys.run(nodeId, this.#getDisk(nodeId), body as StandbyOperation);

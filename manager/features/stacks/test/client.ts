@@ -3,6 +3,7 @@ import { SkeinError } from "../../../../base/error.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
+import type { NodeClient } from "../../../../model/node/query.ts";
 import { imageLabel } from "../../../../model/service/compose-origin.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
@@ -35,6 +36,8 @@ export class StackClient {
   headers: Readonly<Record<string, string>> = {};
   /** The query string of each request. By default, the user accepts every loss. */
   query = "accept=*";
+  /** The connection to every node. */
+  nodeClient: NodeClient | undefined;
   readonly #backend: ManagerBackend;
   readonly #caller: Caller;
   readonly #stack: string;
@@ -44,7 +47,7 @@ export class StackClient {
     const backend = {
       view: () => world.state,
       now: () => world.now,
-      queryClientOf: () => undefined,
+      queryClientOf: () => this.nodeClient,
       signal: new AbortController().signal,
       submit: async (command: Command) => {
         const [result] = world.turn([command]).results;
