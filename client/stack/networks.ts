@@ -8,13 +8,14 @@ import { escapeLine } from "../text/escape.ts";
 
 export async function checkExternalNetworks(api: Api, plan: StackPlan, isTakeover: boolean): Promise<void> {
   for (const name of plan.externalNetworks.filter((name) => !["bridge", "host", "none", "default"].includes(name))) {
-    const network = await findNetwork(api, name);
+    // After a takeover, Compose's network has the same name as the stack's network.
+    const network = (await findNetwork(api, name, "swarm")) ?? (await findNetwork(api, name));
     const subject = `${plan.networkLocations?.[name] ?? ""} network "${name}"`.trimStart();
     // The project's node has the network, and other projects, such as a proxy, reach the containers through it.
     if (isTakeover && network?.Scope !== "swarm") {
-      const overlay = `${name}-overlay`;
       throw new CliError(
-        `${subject} is declared as external, but tasks cannot join a network of a single Docker Engine: run "skein network create --attachable ${overlay}", add ${overlay} to the other projects that use ${name}, and set "name: ${overlay}" for this network`,
+        `${subject} is declared as external, but tasks cannot join a network of a single Docker Engine. If another Compose project defines ${name}, take over that project first. ` +
+          `Otherwise, run "skein network create ${name}-overlay", set "name: ${name}-overlay" for this network in every project that uses it, and take over each of these projects. Do not run "docker compose up" with the edited files`,
       );
     }
     if (network === undefined) {

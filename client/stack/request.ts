@@ -46,6 +46,7 @@ export interface StackRequest extends Review {
     readonly prune?: boolean | undefined;
     readonly strict?: boolean | undefined;
     readonly "resolve-image"?: string | undefined;
+    readonly "compose-project"?: string | undefined;
   };
   /** Set if the stack is deployed as a preview. */
   readonly preview?: PreviewOptions;
@@ -113,7 +114,13 @@ export function toDeployBody(deployment: Deployment): DeployBody {
     },
     ...(StackNames !== undefined && { StackNames }),
     ...(deployment.preview && { Preview: deployment.preview }),
-    ...(takeover && { Takeover: { Project: takeover.Name, NodeID: takeover.NodeID } }),
+    ...(takeover && {
+      Takeover: {
+        Project: takeover.Name,
+        NodeID: takeover.NodeID,
+        IsInferred: options["compose-project"] === undefined,
+      },
+    }),
   };
 }
 

@@ -37,6 +37,7 @@ const container = objectSchema<ComposeContainer>(
     ),
     ports: list(count, 65_535),
     openPorts: list(name, 65_535),
+    neighbors: list(name),
     settings: objectSchema<ComposeSettings>(
       { env: strings, imageEnv: strings, command: strings, imageCommand: strings },
       { defaults: { env: [], imageEnv: [], command: [], imageCommand: [] } },

@@ -71,8 +71,8 @@ export interface StackDeployRequest<Spec = unknown, Network = unknown>
   readonly StackNames?: readonly string[];
   /** Creates the stack as a preview. Every deploy of an existing preview renews it, even without this field. */
   readonly Preview?: PreviewOptions;
-  /** The project of Docker Compose that a new stack replaces. */
-  readonly Takeover?: { readonly Project: string; readonly NodeID: string };
+  /** The project of Docker Compose that a new stack replaces. `IsInferred` means that the user has not named it. */
+  readonly Takeover?: { readonly Project: string; readonly NodeID: string; readonly IsInferred?: boolean };
 }
 
 export interface StackPartResponse {

@@ -36,6 +36,8 @@ export interface ComposeContainer {
   /** The ports that the running container publishes on all addresses, such as `5432:5432/tcp`. */
   readonly openPorts: readonly string[];
   readonly mounts: readonly ComposeMount[];
+  /** The running containers outside the project with which the running container shares a bridge network. */
+  readonly neighbors?: readonly string[];
   /** Only for the comparison with the file. A stored takeover omits the settings, because they include passwords. */
   readonly settings?: ComposeSettings;
 }

@@ -1,6 +1,7 @@
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { classifyMount, isDataMount } from "../../../model/service/mount-kind.ts";
 import { isScratchPath } from "../../../model/service/mount-paths.ts";
 import { omitIgnoredData } from "../../../model/service/outside-data.ts";
@@ -25,14 +26,22 @@ export function listLostAnonymousVolumes({ before: view, changed }: Transition):
       const cause =
         after === undefined ? "is removed, and its data" : "gets another mount, and starts without its data";
       const fix = after === undefined ? "keep the service" : "mount that volume by its name, or copy the files first";
+      const exception = volumes.every((volume) => isAdopted(view, before.spec, volume.name))
+        ? ", unless Compose's stopped container still exists"
+        : "";
       return {
         Kind: "data",
         Name: toLossName("data", `${name}:${target}`),
         Service: name,
-        Message: `service ${name} ${cause} at ${target}${after === undefined ? " is" : ", which is"} in the anonymous volume ${names}. Skein deletes that volume after seven days: to keep using the data, ${fix}`,
+        Message: `service ${name} ${cause} at ${target}${after === undefined ? " is" : ", which is"} in the anonymous volume ${names}. Skein deletes that volume after seven days${exception}: to keep using the data, ${fix}`,
       };
     });
   });
+}
+
+function isAdopted(view: Transition["before"], { Labels }: ServiceSpec, volume: string): boolean {
+  const containers = view.stack(Labels[stackLabel] ?? "")?.takeover?.project.containers ?? [];
+  return containers.some(({ mounts }) => mounts.some(({ source }) => source === volume));
 }
 
 /** Lists the new, empty data mounts inside a data mount of any kind. Such a mount hides the files at its path. */

@@ -221,7 +221,7 @@ test("reads env files like Docker Compose in the takeover and in later deploys, 
 test("names the fix for an external network of the project's engine, and stops nothing", async () => {
   const file = { services: { db: { ...db, networks: ["proxy"] }, cron }, networks: { proxy: { external: true } } };
   writeFileSync(join(cluster.directory, "checkout/compose.yaml"), JSON.stringify(file));
-  expect((await run("stack deploy --yes shop")).stderr).toContain("skein network create --attachable proxy-overlay");
+  expect((await run("stack deploy --yes shop")).stderr).toContain("skein network create proxy-overlay");
   expect(listCompose()).toEqual(original);
 });
 
@@ -243,6 +243,8 @@ test("names the variables, commands and counts in which the file differs from th
     "service shop_web gets other values of KEY, MODE than container shop-web-1 has",
   ]);
   expect(stderr).not.toContain("hunter2");
+  writeFile({ db, web, cron: { ...cron, restart: "no" } });
+  expect((await run("stack deploy shop")).stderr).not.toContain("keeps restarting");
 });
 
 test("names an uploaded file, and keeps a read-only path on the node if another container writes to it", async () => {
@@ -258,6 +260,24 @@ test("names an uploaded file, and keeps a read-only path on the node if another 
   expect(stderr).toContain("shop_cron gets your local files instead of /srv/shop/crontab on the server");
   await mustRun("stack deploy --yes shop");
   expect(listTasks()[0]).toContain("/srv/shop/data/live");
+});
+
+test("takes over a project with another name and other settings only if the user names it", async () => {
+  writeFile({ db, cron, web: { ...web, ports: ["9090:80"] } });
+  expect((await run("stack deploy --yes staging")).stderr).toContain(
+    "stack staging has another name, and differs in the ports of staging_web",
+  );
+  expect(listCompose()).toEqual(original);
+  expect((await run("stack deploy --compose-project shop staging")).stderr).toContain(
+    "staging_web does not publish 8080",
+  );
+});
+
+test("names the containers of other projects that lose their connection to the project", async () => {
+  w1.engine.compose.update("id-web", { neighbors: ["wiki-app-1"] });
+  expect((await run("stack deploy shop")).stderr).toContain(
+    "the containers wiki-app-1 and the services can no longer reach each other",
+  );
 });
 
 test("asks for the node if two nodes run the project", async () => {

@@ -147,10 +147,15 @@ describe.each(projects)("project $name", (project) => {
     expect(code).toBe(1);
     expect(stderr).toContain(`stops the containers ${project.name}-db-1, ${project.name}-web-1`);
     expect(stderr).toContain(project === shop ? `the path ${directory}/shop/data` : "the anonymous volume at /data");
-    expect(stderr).not.toMatch(/service \w+ (gets|starts)/);
+    expect(stderr).not.toMatch(/service \w+ (gets|starts|does)|no longer reach/);
     const override = `${directory}/override.yaml`;
     writeFileSync(override, JSON.stringify({ services: { db: { environment: ["MODE=debug"], command: "true" } } }));
-    const changed = await skeinTry("m1", ...getDeployArgs(project, "-c", override));
+    const network = `--network=${project.name}_default`;
+    await engine(project.host, "run", "--detach", "--name=guest", network, "redis:7", "sleep", "999");
+    const flags = ["-c", override, `--compose-project=${project.name}`];
+    const changed = await skeinTry("m1", ...getDeployArgs(project, ...flags));
+    await engine(project.host, "rm", "--force", "guest");
+    expect(changed.stderr).toContain("the containers guest and the services can no longer reach each other");
     expect(changed.stderr).toMatch(/gets other values of MODE than .*\n.* gets another command/);
     await expectServedBy(project, "Compose");
   });
@@ -165,6 +170,8 @@ describe.each(projects)("project $name", (project) => {
     expect(await skein("m1", ...getDeployArgs(project))).toContain("is unchanged");
     await reboot(project.host);
     await expectServedBy(project, "Skein");
+    const { stderr } = await skeinTry("m1", "stack", "rm", project.stack);
+    expect(stderr).toContain(project === blog ? "unless Compose's stopped container still exists" : "--yes");
     const backMs = await load.measureDowntime(() => moveBack(project));
     console.log(
       `${project.name}: downtime of compose restart ${restartMs} ms, takeover ${takeoverMs} ms, way back ${backMs} ms`,
@@ -197,7 +204,10 @@ describe.each(projects)("project $name", (project) => {
   test("starts Compose's containers again if the deploy fails", async () => {
     const broken = `${directory}/broken.yaml`;
     writeFileSync(broken, JSON.stringify({ services: { web: { command: "sh -c 'echo bad setting; exit 3'" } } }));
-    const { code, stderr } = await skeinTry("m1", ...getDeployArgs(project, "--yes", "--timeout=10s", "-c", broken));
+    const { code, stderr } = await skeinTry(
+      "m1",
+      ...getDeployArgs(project, "--yes", "--timeout=10s", "-c", broken, `--compose-project=${project.name}`),
+    );
     console.log(stderr);
     expect(code).toBe(1);
     expect(stderr).toContain(`The Compose project ${project.name} is running on ${project.host}`);

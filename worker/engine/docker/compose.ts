@@ -22,6 +22,8 @@ interface ProcessConfig {
   readonly Cmd?: readonly string[] | null;
 }
 
+type NetworkMember = ListResponse & { readonly NetworkSettings?: { readonly Networks?: object | null } | null };
+
 type Inspection = InspectResponse & {
   readonly Image: string;
   readonly Config: ProcessConfig & { readonly Image: string };
@@ -49,17 +51,39 @@ export class DockerComposeEngine implements ComposeEngine {
         getLabel(left, label.service).localeCompare(getLabel(right, label.service)) ||
         Number(getLabel(left, label.number)) - Number(getLabel(right, label.number)),
     );
+    const neighbors = listed.some(({ State }) => State === "running") ? await this.#findNeighbors() : undefined;
     const projects = Map.groupBy(sorted, (container) => getLabel(container, label.project));
     return await Promise.all(
       [...projects].map(async ([name, members]) => ({
         name,
         directory: members.map((container) => getLabel(container, label.directory)).find(Boolean) ?? "",
-        containers: (await Promise.all(members.map((container) => this.#describe(container)))).flat(),
+        containers: (
+          await Promise.all(members.map((container) => this.#describe(container, neighbors?.get(container.Id))))
+        ).flat(),
       })),
     );
   }
 
-  async #describe(listed: ListResponse): Promise<readonly ComposeContainer[]> {
+  /** Maps each running container to those of other projects, or of no project, that it can reach by name. */
+  async #findNeighbors(): Promise<ReadonlyMap<string, readonly string[]>> {
+    const query = { filters: JSON.stringify({ driver: ["bridge"], type: ["custom"] }) };
+    const bridges = (await this.#http.call({ path: "/networks", query })) as readonly { readonly Name: string }[];
+    const running = (await this.#http.call({ path: "/containers/json" })) as readonly NetworkMember[];
+    const listBridges = ({ NetworkSettings }: NetworkMember): readonly string[] =>
+      Object.keys(NetworkSettings?.Networks ?? {}).filter((name) => bridges.some(({ Name }) => Name === name));
+    const members = running.map((container) => ({ ...container, networks: listBridges(container) }));
+    return new Map(
+      members.map((own) => [
+        own.Id,
+        members
+          .filter((other) => getLabel(other, label.project) !== getLabel(own, label.project))
+          .filter(({ networks }) => networks.some((name) => own.networks.includes(name)))
+          .map(({ Names, Id }) => Names?.[0]?.replace("/", "") ?? Id),
+      ]),
+    );
+  }
+
+  async #describe(listed: ListResponse, neighbors: readonly string[] = []): Promise<readonly ComposeContainer[]> {
     const found = await this.#find<Inspection>(`/containers/${listed.Id}/json`);
     if (found === undefined) return [];
     const { Id, Name, Config, State, HostConfig, NetworkSettings, Mounts } = found;
@@ -93,6 +117,7 @@ export class DockerComposeEngine implements ComposeEngine {
           })),
         ports: [...new Set(tcp.map(({ HostPort }) => Number(HostPort)))],
         openPorts: open.map(({ HostPort, target }) => `${HostPort}:${target}`),
+        ...(neighbors.length > 0 && { neighbors }),
         ...(image && {
           settings: {
             env: Config.Env ?? [],

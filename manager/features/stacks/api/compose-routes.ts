@@ -113,7 +113,7 @@ function listVolumes({ TaskTemplate }: ServiceSpec): readonly string[] {
 async function readProject(
   manager: ManagerBackend,
   { caller, signal }: Call,
-  { Project, NodeID }: NonNullable<StackDeployRequest["Takeover"]>,
+  { Project, NodeID, IsInferred = false }: NonNullable<StackDeployRequest["Takeover"]>,
 ): Promise<NonNullable<DeployRequest["takeover"]>> {
   if (!mayTakeOver(caller))
     throw permissionError(caller, "permission to take over a Compose project (`skein access grant --privileged`)");
@@ -126,7 +126,7 @@ async function readProject(
     throw precondition(`node ${hostname} cannot take over a Compose project: upgrade it with "skein machine upgrade"`);
   const project = (await composeProjectsQuery.send(client, null, signal)).find(({ name }) => name === Project);
   if (project === undefined) throw new SkeinError("NOT_FOUND", { kind: "Compose project", name: Project });
-  return { project, nodeId };
+  return { project, nodeId, isInferred: IsInferred };
 }
 
 /** Leaves out the nodes that do not reply, because one node must not block the deploys of the whole cluster. */

@@ -88,7 +88,7 @@ export const deploySchema = objectSchema<DeployDocument>(
     StackNames: names,
     Preview: previewOptionsSchema,
     Takeover: objectSchema<NonNullable<StackDeployRequest["Takeover"]>>(
-      { Project: boundedString(512), NodeID: boundedString(255) },
+      { Project: boundedString(512), NodeID: boundedString(255), IsInferred: flag },
       { defaults: { Project: "", NodeID: "" } },
     ),
   },

@@ -31,7 +31,7 @@ export interface DeployRequest extends RequestOptions, Pick<StackPlan, "dnsNames
   readonly configs: readonly SecretOrConfigSpec[];
   readonly isAtomic?: boolean;
   readonly preview?: PreviewOptions;
-  readonly takeover?: Pick<ComposeTakeover, "project" | "nodeId">;
+  readonly takeover?: Pick<ComposeTakeover, "project" | "nodeId"> & { readonly isInferred?: boolean };
   /** The losses that concern Docker Compose, which the cluster state does not show. */
   readonly composeLosses?: readonly Loss[];
   /** The services of inactive profiles, which are still in the file. */

@@ -19,6 +19,7 @@ import { getConstraints, satisfiesConstraints } from "../../../../scheduler/cons
 import type { Draft } from "../../../store/draft.ts";
 import type { DeployRequest } from "../control/request.ts";
 import { listServices } from "../history.ts";
+import { listSettingDifferences } from "./differences.ts";
 import { listProjectData, listTakeoverLosses } from "./losses.ts";
 import { putTakeover } from "./store.ts";
 
@@ -84,6 +85,12 @@ function requireTakeover(
   if (node?.spec.Availability !== "active") reject(`run "skein node update --availability active ${hostname}" first`);
   const replacing = specs.filter((spec) => listReplacedContainers(project, spec).length > 0);
   if (replacing.length === 0) reject("the file has none of its services");
+  // A staging copy of the same file must not get production's data, even with --yes.
+  const differences = replacing.flatMap((spec) => listSettingDifferences(project, spec));
+  if (source.isInferred === true && project.name !== stack && differences.length > 0)
+    reject(
+      `stack ${stack} has another name, and differs in ${differences.join(", ")}: pass --compose-project ${project.name} to replace the project, ${separate}`,
+    );
   for (const { Name, TaskTemplate } of replacing)
     if (node !== undefined && !satisfiesConstraints(getConstraints(TaskTemplate), node))
       reject(`the constraints of service ${Name} exclude that node: change them, ${separate}`);

@@ -28,6 +28,7 @@ export function listDifferences(project: ComposeProject, spec: ServiceSpec): rea
   if (container === undefined) return [];
   const differences = [
     ...compareSettings(container, spec),
+    ...comparePorts(container, spec),
     ...listUploadedPaths(container, spec),
     ...(isProjectRunning(project) ? compareCounts(containers, spec) : []),
     ...listOpenPorts(project, spec),
@@ -38,6 +39,26 @@ export function listDifferences(project: ComposeProject, spec: ServiceSpec): rea
     Service: spec.Name,
     Message: `service ${spec.Name} ${text}`,
   }));
+}
+
+/** Describes the differences that a staging copy of the project's file would have. */
+export function listSettingDifferences(project: ComposeProject, spec: ServiceSpec): readonly string[] {
+  const [container] = listReplacedContainers(project, spec);
+  const differences = container ? [...compareSettings(container, spec), ...comparePorts(container, spec)] : [];
+  return differences.map(({ subject }) => `the ${subject} of ${spec.Name}`);
+}
+
+function comparePorts({ name, ports }: ComposeContainer, { EndpointSpec }: ServiceSpec): readonly Difference[] {
+  const published = (EndpointSpec?.Ports ?? []).map(({ PublishedPort = 0 }) => PublishedPort);
+  // A port without a number gets another number at each start.
+  const dropped = published.includes(0) ? [] : ports.filter((port) => !published.includes(port));
+  if (dropped.length === 0) return [];
+  return [
+    {
+      subject: "ports",
+      text: `does not publish ${dropped.join(", ")}, unlike container ${name}: to keep that, add it to the ports`,
+    },
+  ];
 }
 
 /** Names no value, because a value may be a password. */
@@ -82,7 +103,7 @@ function compareCounts(containers: readonly ComposeContainer[], spec: ServiceSpe
   if (isJob(spec)) return [];
   const running = containers.filter(({ isRunning }) => isRunning).length;
   const replicas = spec.Mode.Replicated?.Replicas ?? 1;
-  if (running === 0 && replicas > 0) {
+  if (running === 0 && replicas > 0 && spec.TaskTemplate.RestartPolicy?.Condition !== "none") {
     const text = `starts and keeps restarting, although Compose does not run it: set "scale: 0" to keep it stopped, or 'restart: "no"' to run it once`;
     return [{ subject: "start", text }];
   }

@@ -77,6 +77,7 @@ export function listTakeoverLosses(subject: Subject): readonly Loss[] {
   return [
     // A stopped project under its own name has the volumes that the stack would use anyway.
     ...(running.length === 0 && project.name === stack ? [] : [takeover]),
+    ...listNetworkLosses(project),
     ...specs.flatMap((spec) => listDifferences(project, spec)),
     ...[...dropped].map(
       (service): Loss => ({
@@ -93,6 +94,13 @@ export function listTakeoverLosses(subject: Subject): readonly Loss[] {
       return [{ Kind: "data", Name: toLossName("data", source), Service: spec.Name, Message }];
     }),
   ];
+}
+
+function listNetworkLosses({ name, containers }: ComposeProject): readonly Loss[] {
+  const others = [...new Set(containers.flatMap(({ neighbors = [] }) => neighbors))];
+  if (others.length === 0) return [];
+  const Message = `the containers ${others.join(", ")} and the services can no longer reach each other, because tasks cannot join the bridge network that they share with the project: take over their projects right after this project`;
+  return [{ Kind: "compose", Name: toLossName("compose", `${name}+network`), Message }];
 }
 
 function describeData({ source, target, container }: ProjectData): string {
