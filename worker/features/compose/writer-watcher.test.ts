@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { composeLabel } from "../../../model/labels/compose.ts";
+import type { FeatureHost } from "../../io/feature.ts";
+import { ComposeWriterWatcher } from "./writer-watcher.ts";
+
+const defaults = {
+  service: "db",
+  oneOff: "False",
+  volume: "shop_data",
+  isWritable: true,
+  isExclusive: true,
+  taskState: "running",
+  desiredState: "running",
+};
+
+/** Starts a container of Compose next to a task of `store_db`, and returns the calls that change the container. */
+async function startContainer(options: Partial<typeof defaults>): Promise<readonly string[]> {
+  const { service, oneOff, volume, isWritable, isExclusive, taskState, desiredState } = { ...defaults, ...options };
+  const calls: string[] = [];
+  const own = { type: "volume", volume: "shop_data", source: "/absent", target: "/data", isWritable: true };
+  const labels = { [composeLabel.service]: service, [composeLabel.oneOff]: oneOff };
+  const item = {
+    ...{ serviceName: "store_db", serviceLabels: { [stackLabel]: "store" }, desiredState, data: { isExclusive } },
+    spec: { ContainerSpec: { Mounts: [{ Type: "volume", Source: "shop_data", Target: "/data" }] } },
+  };
+  const engine = {
+    events: async () => [{ containerId: "compose", action: "start", labels }],
+    inspect: async (id: string) => ({ mounts: [id === "task" ? own : { ...own, volume, isWritable }] }),
+    signal: async (id: string, signal: string) => calls.push(`${signal} ${id}`),
+    compose: {
+      listProjects: async () => [{ containers: [{ id: "compose", name: "shop-db-1", restartPolicy: "always" }] }],
+      setRestartPolicy: async (id: string, policy: string) => calls.push(`${policy} ${id}`),
+    },
+  };
+  const host = {
+    engine,
+    signal: new AbortController().signal,
+    log: (_: string, message: string) => calls.push(message),
+    listTasks: () => [{ context: { item, container: { id: "task", state: taskState } } }],
+  };
+  const watcher = new ComposeWriterWatcher(host as unknown as FeatureHost); // The watcher uses only these members.
+  watcher.ensureWatching();
+  await watcher.idle();
+  return calls;
+}
+
+test.each(["running", "created"])("kills a second writer if the task's container is %s", async (taskState) => {
+  expect(await startContainer({ taskState })).toEqual([
+    "SIGKILL compose",
+    expect.stringContaining("killed a container of Docker Compose"),
+    "unless-stopped compose",
+  ]);
+});
+
+test.each([
+  ["it belongs to another service", { service: "backup" }],
+  ["docker compose run has started it", { oneOff: "True" }],
+  ["it has another volume", { volume: "staging_data" }],
+  ["it only reads the data", { isWritable: false }],
+  ["the service shares its data", { isExclusive: false }],
+  ["the task has exited", { taskState: "exited" }],
+  ["the task is not meant to start yet", { taskState: "created", desiredState: "ready" }],
+])("leaves a container running if %s", async (_, options) => {
+  expect(await startContainer(options)).toEqual([]);
+});
