@@ -39,7 +39,7 @@ interface Starting {
   /** When a rolling update last replaced a task. */
   readonly progressAt?: Instant;
   readonly crash?: Crash;
-  /** Every replica runs the new spec, and the update only awaits the end of its monitor period. */
+  /** Every replica runs the new spec at its first attempt, and the update only awaits the end of its monitor period. */
   readonly isRolledOut?: boolean;
 }
 
@@ -75,13 +75,14 @@ export function evaluateHealth(view: View, service: ConfiguredService): Health {
   );
   const progressAt = getMaximum([0, ...replacements.map((task) => task.status.runningAt ?? 0)]);
   if (health.kind === "starting") return { ...health, progressAt };
-  const isRolledOut = health.kind === "running" && health.isOnDownNode !== true && !hasOutdatedReplica(view, service);
+  const isRolledOut = health.kind === "running" && health.isOnDownNode !== true && !hasUnprovenReplica(view, service);
   return { kind: "starting", message: status.message, progressAt, ...(isRolledOut && { isRolledOut }) };
 }
 
-function hasOutdatedReplica(view: View, service: ConfiguredService): boolean {
+/** A restarted replica may be in a crash loop, so a rollback would not keep it, even if a dependent had used its data. */
+function hasUnprovenReplica(view: View, service: ConfiguredService): boolean {
   return [...view.tasksOfService(service.id)].some(
-    (task) => isReplica(task) && isLive(task) && isOutdated(task, service, view),
+    (task) => isReplica(task) && isLive(task) && (task.restart !== undefined || isOutdated(task, service, view)),
   );
 }
 

@@ -206,8 +206,11 @@ class StackSimulation {
   /** An import gives each remaining service either a version that has succeeded, or its current version. */
   #expectImport(number: number): void {
     const successes = [...this.#successes].map((each) => this.#expected.get(each));
+    // A rollback that was still in progress was going to remove the services that its target lacks.
+    const isAfterRollback = this.#state.stack("shop")?.revisions.at(-1)?.kind === "rollback";
+    const wanted = (isAfterRollback ? this.#expected.get(number - 1) : undefined) ?? successes.at(-1);
     const entries = [...this.#listVersions()]
-      .filter(([name]) => name !== "shop_db" && successes.at(-1)?.has(name) === true)
+      .filter(([name]) => name !== "shop_db" && wanted?.has(name) === true && successes.at(-1)?.has(name) === true)
       .map(([name, versions]) => [name, [...versions, ...successes.flatMap((each) => each?.get(name) ?? [])]] as const);
     this.#expected.set(number, new Map(entries));
   }

@@ -53,6 +53,22 @@ test.each(["3", "1 volume"])("keeps the database when the atomic deploy of versi
   expect(reached).toContain("atomic rollback after a change of the database");
 });
 
+test("keeps a database that started at its second attempt when a dependent's release command fails", async () => {
+  const deployed = ["join w1", "join w2", "stack admin deploy 0", "work", "wait 6000"];
+  const lines = [...deployed, "crash w1", "stack ci deploy 5 atomic prune volume broken", "busy 886353"];
+  expect(await findStackViolation(lines, {})).toBeUndefined();
+});
+
+test("finishes an interrupted rollback when the deploy that has replaced it fails", async () => {
+  const deploys = ["0", "3 atomic extra revert"].flatMap((version) => [
+    `stack admin deploy ${version}`,
+    "work",
+    "wait 6000",
+  ]);
+  const lines = ["join w1", ...deploys, "stack admin rollback", "stack admin deploy 4 atomic revert broken"];
+  expect(await findStackViolation(lines, {})).toBeUndefined();
+});
+
 test("finishes a manual update that interrupts a deploy with two release commands", async () => {
   expect(await findStackViolation(generateStackOperations(new Random(78)), {})).toBeUndefined();
 });
