@@ -280,6 +280,16 @@ test("names the containers of other projects that lose their connection to the p
   );
 });
 
+test("names the outdated data of the project before a removal, if the stack has switched to other data", async () => {
+  await mustRun("stack deploy --yes shop");
+  expect((await run("stack rm shop")).stderr).not.toContain("outdated data");
+  writeFile({ db: { ...db, volumes: ["/srv/new:/data"] }, web, cron });
+  await mustRun("stack deploy --yes shop");
+  expect((await run("stack rm shop")).stderr).toContain(
+    "would start on outdated data, because the stack no longer uses the path /srv/shop/data on",
+  );
+});
+
 test("asks for the node if two nodes run the project", async () => {
   m1.engine.compose.projects = w1.engine.compose.projects;
   expect((await run("stack deploy --yes shop")).stderr).toContain("matches several Compose projects");

@@ -12,6 +12,7 @@ import { createDraft, type Draft } from "../../../store/draft.ts";
 import { requireStackAccess } from "../api/deploy-routes.ts";
 import { putRevision } from "../control/retention.ts";
 import { listServices } from "../history.ts";
+import { listOutdatedData } from "../takeover/losses.ts";
 import { compareStates } from "../warnings/transition.ts";
 
 /** Takes a whole stack through the gate. The client then removes the stack's objects through Docker's routes. */
@@ -55,7 +56,12 @@ function* admitRemoval(
   // The volumes stay, but their data may be useless without its passwords and keys.
   const secrets = losses.some(({ Kind }) => Kind === "data") ? listSecretLosses(draft, id) : [];
   const labels = services.map(({ spec }) => spec.Labels);
-  const warnings = passGate([...losses, ...secrets], { command, holder: "none", labels });
+  const outdated = listOutdatedData(
+    draft,
+    id,
+    services.map(({ spec }) => spec),
+  );
+  const warnings = passGate([...outdated, ...losses, ...secrets], { command, holder: "none", labels });
   // A takeover may have no service yet whose removal would cancel the revision.
   const phase = draft.stack(id)?.takeover?.phase;
   const revision = phase === "preparing" || phase === "stopping" ? findUnfinishedRevision(draft.stack(id)) : undefined;

@@ -1,6 +1,8 @@
 import type { Loss } from "../../../../model/cluster/loss.ts";
 import { toLossName } from "../../../../model/cluster/loss.ts";
-import { isAnonymousVolumeName } from "../../../../model/cluster/volume.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { isAnonymousVolumeName, volumeId } from "../../../../model/cluster/volume.ts";
+import { getNodeName } from "../../../../model/node/description.ts";
 import { isDataMount } from "../../../../model/service/mount-kind.ts";
 import { isScratchPath } from "../../../../model/service/mount-paths.ts";
 import { omitIgnoredData } from "../../../../model/service/outside-data.ts";
@@ -13,6 +15,7 @@ import {
   listReplacedContainers,
   type UnusedComposeVolume,
 } from "../../../../model/stack/compose-takeover.ts";
+import { servesTasks } from "../../../../model/volume/copy-state.ts";
 import { isHostPath, normalizePath } from "../../../../model/volume/data-mount.ts";
 import { listDifferences } from "./differences.ts";
 import { listAdoptedVolumes } from "./store.ts";
@@ -94,6 +97,21 @@ export function listTakeoverLosses(subject: Subject): readonly Loss[] {
       return [{ Kind: "data", Name: toLossName("data", source), Service: spec.Name, Message }];
     }),
   ];
+}
+
+/** Lists the project's data that the stack has left behind since the takeover, by a move or by another mount. */
+export function listOutdatedData(view: View, stack: string, specs: readonly ServiceSpec[]): readonly Loss[] {
+  const takeover = view.stack(stack)?.takeover;
+  if (takeover?.phase !== "done") return [];
+  const { project, nodeId } = takeover;
+  const outdated = listProjectData({ project, specs }).filter(({ source, spec, isKept }) => {
+    const copy = view.volume(volumeId(nodeId, source));
+    return spec !== undefined && (!isKept || (copy !== undefined && !servesTasks(copy)));
+  });
+  if (outdated.length === 0) return [];
+  const data = [...new Set(outdated.map(describeData))].join(", ");
+  const Message = `the Compose project ${project.name} would start on outdated data, because the stack no longer uses ${data} on ${getNodeName(view, nodeId)}: before you run "docker compose up", bring the current data there, or change Compose's file`;
+  return [{ Kind: "compose", Name: toLossName("compose", `${project.name}+data`), Message }];
 }
 
 function listNetworkLosses({ name, containers }: ComposeProject): readonly Loss[] {
