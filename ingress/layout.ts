@@ -49,7 +49,8 @@ export interface LayoutChange {
  * The placeholder is always the first slot of a backend. It is configured as a backup server, so it is used only if
  * no task accepts connections.
  */
-const placeholderEndpoint = "127.0.0.1:1";
+export const placeholderAddress = "127.0.0.1";
+const placeholderEndpoint = `${placeholderAddress}:1`;
 const freeSlot: Slot = { endpoint: placeholderEndpoint, isEnabled: false };
 const minSlots = 4;
 const spareSlotCount = 8;

@@ -1,4 +1,5 @@
 import type { AccessLogEntry, RouteStatistics, TaskTraffic } from "../model/http/node-status.ts";
+import { placeholderAddress } from "./layout.ts";
 import { delayServer } from "./repeat-delay.ts";
 
 const streamSuffix = "+";
@@ -145,7 +146,7 @@ export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, s
   // The status that HAProxy logs for a request without a response depends on its version, so use the termination state.
   const hasClientLeft = /^C[CHQ]/.test(terminationState);
   const hasServerFailed = /^[SK]H/.test(terminationState);
-  const taskAddress = task === "-" ? undefined : task;
+  const taskAddress = task === "-" || task === placeholderAddress ? undefined : task;
   const cause = Number(hasFailed) > 0 ? causes["SD"] : describeFailure(terminationState, taskStatus, taskAddress);
   return {
     routeId,

@@ -40,3 +40,10 @@ test("logs the cause of each failure", async () => {
     await expect.poll(describe).toEqual([`${status} ${cause}`]);
   }
 });
+
+test("names no task if a request has waited in vain for the only replica", { timeout: 30_000 }, async () => {
+  const { apply, get, proxy } = createProxy();
+  await apply([createRoute("shop.test", [], { replicas: 1 })]);
+  expect((await get("http://shop.test/")).status).toBe(503);
+  await expect.poll(() => proxy.getAccessLog()).toMatchObject([{ taskAddress: undefined, cause: "no task is ready" }]);
+});
