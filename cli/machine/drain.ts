@@ -129,16 +129,28 @@ export async function waitForServices(
 ): Promise<void> {
   await waitUntil(session, "the services to recover", timeoutMs, async () => {
     const counts = await countRunningTasks(cluster);
+    const completed = before === "all" ? await countCompletedReplicas(cluster) : undefined;
     const degradedServices = (await listServices(cluster)).flatMap(({ ID, Spec, ServiceStatus, JobStatus }) => {
       if (JobStatus !== undefined) return [];
       const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
       const ready = counts.get(ID) ?? 0;
-      return ready < Math.min(DesiredTasks, before === "all" ? DesiredTasks : (before.get(ID) ?? 0))
+      const expected = before === "all" ? DesiredTasks - (completed?.get(ID) ?? 0) : (before.get(ID) ?? 0);
+      return ready < Math.min(DesiredTasks, expected)
         ? `${Spec.Name} runs ${RunningTasks} of ${DesiredTasks} tasks${ready < RunningTasks ? ` (${ready} ready)` : ""}`
         : [];
     });
     return degradedServices.length === 0 ? undefined : degradedServices.join(", ");
   });
+}
+
+/** Counts the replicas that have exited with code 0 and are not restarted, such as a migration with `restart: "no"`. */
+async function countCompletedReplicas(cluster: NodeApi): Promise<ReadonlyMap<string, number>> {
+  const tasks = await cluster.get<readonly Task[]>("/tasks");
+  const replicas = Map.groupBy(tasks, ({ ServiceID, Slot, NodeID }) => `${ServiceID} ${Slot || NodeID}`);
+  const completed = [...replicas.values()]
+    .map((own) => own.reduce((last, task) => (Date.parse(task.CreatedAt) < Date.parse(last.CreatedAt) ? last : task)))
+    .filter(({ Status }) => Status.State === "complete");
+  return new Map([...Map.groupBy(completed, ({ ServiceID }) => ServiceID)].map(([id, own]) => [id, own.length]));
 }
 
 function listServices(cluster: NodeApi): Promise<readonly Service[]> {

@@ -77,7 +77,7 @@ export const reboot = command({
   about:
     "Drain a node, reboot its host over SSH, and restore its availability when it is ready. The next node is rebooted once all services " +
     "are back to their previous number of running tasks. A manager is rebooted only while the other managers have a quorum. " +
-    "If the command of --run fails, that node stays drained, and no further node is changed.",
+    "If the command of --run fails, that node returns to service without a reboot, and no further node is changed.",
   examples: [
     ["skein machine reboot w1", "Reboot one node"],
     ["skein machine reboot --all --run 'apt-get update; apt-get -y upgrade'", "Patch and reboot all nodes"],

@@ -228,12 +228,15 @@ describe("reboot", () => {
     expect([fleet.hasLostQuorum, fleet.server("w1").labels]).toEqual([false, { "skein.ssh": "w1" }]);
   });
 
-  test("runs a command on each drained host, and stops at the first host on which it fails", async () => {
+  test("runs a command on each drained host, and returns the first host on which it fails to service", async () => {
     const fleet = new FakeFleet("m1 w1 w2");
     const patch = (command: string) =>
       rebootNodes({ ...fleet.maintenance(), names: ["w1", "w2"], allowQuorumLoss: false, command });
-    await expect(patch("false; echo a")).rejects.toThrow("`skein machine reboot --run 'false; echo a' w1 w2`");
-    expect(fleet.events.splice(0)).toEqual(["drain w1", "run w1"]);
+    await expect(patch("false; echo a")).rejects.toThrow(
+      /^the command of --run failed on w1.*w1 was not rebooted.*`skein machine reboot --run 'false; echo a' w1 w2`\.$/s,
+    );
+    expect(fleet.events.splice(0)).toEqual(["drain w1", "run w1", "active w1"]);
+    expect(fleet.server("w1").labels).not.toHaveProperty(["skein.reboot"]);
     await patch(`echo "it's" '$HOME'`);
     expect(fleet.events.filter((event) => !event.startsWith("drain")).join(", ")).toBe(
       "run w1, reboot w1, active w1, run w2, reboot w2, active w2",
@@ -255,6 +258,24 @@ describe("reboot", () => {
     await reboot(fleet, ["m3", "m2"]);
     expect(fleet.events.join(", ")).toBe("drain m2, reboot m2, active m2, drain m3, reboot m3, active m3");
     expect(fleet.hasLostQuorum).toBe(false);
+  });
+
+  test.each([
+    { states: ["complete"], isAwaited: false },
+    { states: ["complete", "pending"], isAwaited: true },
+    { states: ["failed"], isAwaited: true },
+  ])("waits for a replica with the tasks $states after a resumed reboot: $isAwaited", async ({ states, isAwaited }) => {
+    const fleet = new FakeFleet("m1 w1 w2");
+    expect(await interruptAfter(fleet, 1, () => reboot(fleet, ["w1"]))).toBe(true);
+    const service = { ID: "s", Spec: { Name: "seed" }, ServiceStatus: { DesiredTasks: 1, RunningTasks: 0 } };
+    const tasks = states.map((State, day) => ({
+      ...{ ServiceID: "s", Slot: 1, CreatedAt: `2026-01-0${day + 1}T00:00:00Z` },
+      ...{ DesiredState: State === "pending" ? "running" : "shutdown", Status: { State } },
+    }));
+    fleet.respond = (route) => (route === "GET /services" ? [service] : route === "GET /tasks" ? tasks : undefined);
+    const result = reboot(fleet, ["w1"]);
+    await (isAwaited ? expect(result).rejects.toThrow("seed runs 0 of 1") : result);
+    expect(fleet.events.at(-1)).toBe("active w1");
   });
 
   test("omits the rebooted node from the suggested command when the services do not recover", async () => {

@@ -1,5 +1,7 @@
+import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { Node } from "../../model/api/responses.ts";
+import { SshError } from "../ssh/error.ts";
 import { throwIfProblems } from "./checks.ts";
 import { describeHealthProblem, isManager, listNodes, updateNode } from "./cluster.ts";
 import {
@@ -41,6 +43,9 @@ export interface RebootRequest extends MaintenanceContext {
  */
 const rebootLabel = "skein.reboot";
 
+/** The command of --run has failed, and the node has its previous availability again. */
+class HostCommandError extends CliError {}
+
 export async function rebootNodes(request: RebootRequest): Promise<void> {
   const { session, names } = request;
   const nodes = await listNodes(request.api);
@@ -76,9 +81,12 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   await withLock(session, cluster, "reboot", async (lock) => {
     for (const [index, member] of members.entries()) {
       const remainingNames = members.slice(index).map(({ name }) => name);
+      const continuation = `To continue, run \`${command} ${remainingNames.join(" ")}\`.`;
       const runningTaskCounts = await runWithErrorHint(
-        () =>
-          `To continue, run \`${command} ${remainingNames.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
+        (error) =>
+          error instanceof HostCommandError
+            ? `${member.name} was not rebooted, and has its previous availability again. ${continuation}`
+            : `${continuation} To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
         () => rebootNode(request, cluster, lock, member),
       );
       // Leave this node out of the suggested command. The node is back in service, so including it would reboot it
@@ -113,6 +121,12 @@ async function rebootNode(
   const unlockKey = await readUnlockKey(cluster);
   // When resuming an interrupted reboot, the task counts from before the drain are unknown, so wait for all tasks.
   const runningTaskCounts = readInterruptedReboot(node) === undefined ? await countRunningTasks(cluster) : "all";
+  const restoreAvailability = (): Promise<unknown> =>
+    updateNode(cluster, node.ID, ({ Labels: { [rebootLabel]: _, ...Labels }, ...spec }) => ({
+      ...spec,
+      Labels,
+      Availability: availability,
+    }));
 
   if ((await readBootId()) === bootId) {
     const immovable = await countImmovableTasks(cluster, node);
@@ -136,7 +150,14 @@ async function rebootNode(
       // An update of packages can restart skeind, so the command needs the same quorum as the reboot.
       await waitForSafeMoment();
       session.log(`${name}: running the command`);
-      const output = await runJob(host, scripts.beforeUserCommand + quote(request.command), [bootId]);
+      const script = scripts.beforeUserCommand + quote(request.command);
+      const output = await runJob(host, script, [bootId]).catch(async (error: unknown) => {
+        // Without a result, the command may still be running.
+        if (!(error instanceof CliError) || error instanceof SshError || session.signal.aborted) throw error;
+        // The tasks that could not move are down for as long as the node is drained.
+        await restoreAvailability();
+        throw new HostCommandError(`the command of --run failed on ${error.message}`);
+      });
       for (const line of output.split(/[\r\n]+/)) if (line !== "") session.log(`${name}: | ${escapeLine(line)}`);
     }
     await waitForSafeMoment();
@@ -149,11 +170,7 @@ async function rebootNode(
     });
   }
   await waitUntilHealthy(request, cluster, member, unlockKey);
-  await updateNode(cluster, node.ID, ({ Labels: { [rebootLabel]: _, ...Labels }, ...spec }) => ({
-    ...spec,
-    Labels,
-    Availability: availability,
-  }));
+  await restoreAvailability();
   return runningTaskCounts;
 }
 

@@ -71,10 +71,13 @@ export async function runForAllItems<Item>(
 }
 
 /** Runs `work`, and appends a hint to any CliError that it throws. */
-export async function runWithErrorHint<Result>(getHint: () => string, work: () => Promise<Result>): Promise<Result> {
+export async function runWithErrorHint<Result>(
+  getHint: (error: unknown) => string,
+  work: () => Promise<Result>,
+): Promise<Result> {
   try {
     return await work();
   } catch (error) {
-    throw new CliError(`${getCliMessage(error)}\n\n${getHint()}`);
+    throw new CliError(`${getCliMessage(error)}\n\n${getHint(error)}`);
   }
 }

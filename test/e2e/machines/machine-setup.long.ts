@@ -104,7 +104,7 @@ test("finishes a reboot that was interrupted, and does not reboot the host twice
   await lab.sh("m2", `skein service create --quiet --name pinned ${placement} ${image}`);
   const failed = await machine("reboot m1 m3 --run 'echo broken >&2; false'");
   expect(failed).toMatchObject({ code: 1, stderr: expect.stringMatching(/broken[\s\S]*--run '.*' m3`/) });
-  expect(await listNodes()).toContain("m3 Ready Drain");
+  expect(await listNodes()).toContain("m3 Ready Active");
   const output = await expectSuccess(`reboot m3 --run 'echo "$(id -u) 100%" $DEBIAN_FRONTEND | tee -a /patched'`);
   expect(output).toContain("m3: | 0 100% noninteractive\nm3: rebooting");
   expect(await lab.sh("m3", "cat /patched")).toBe("0 100% noninteractive");
