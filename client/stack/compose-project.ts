@@ -28,7 +28,11 @@ export async function findComposeProject(
   stack: string,
   requested: string | undefined,
 ): Promise<AdoptedProject | undefined> {
-  const { Projects = [], Takeover } = (await readComposeStatus(api, stack, requested !== "none")) ?? {};
+  const {
+    Projects = [],
+    UnsearchedNodes,
+    Takeover,
+  } = (await readComposeStatus(api, stack, requested !== "none")) ?? {};
   if (Takeover !== undefined && Takeover.Phase !== "undone" && Takeover.Phase !== "releasing")
     return { project: Takeover, isNew: false };
   if (requested === "none") return undefined;
@@ -37,6 +41,11 @@ export async function findComposeProject(
     name === undefined
       ? selectProjects(Projects, loaded, stack)
       : Projects.filter(({ Name, Hostname }) => Name === name && (hostname ?? Hostname) === Hostname);
+  // Without its project, the stack would start on empty volumes.
+  if (project === undefined && UnsearchedNodes !== undefined)
+    throw new CliError(
+      `nothing was deployed, because the search for a Compose project that runs this file failed on ${escapeLine(UnsearchedNodes.join(", "))}: check Docker Engine there and deploy again, or pass --compose-project none if the stack replaces no project`,
+    );
   if (project === undefined && requested !== undefined)
     throw new CliError(
       `--compose-project: found no Compose project ${requested} that stack ${stack} can take over. The project must have containers on a connected node, the stack must be new, and you need the admin role or --privileged access`,

@@ -38,7 +38,7 @@ const uncheckedFields: ReadonlySet<string> = new Set([
   // Users choose the keys of labels and options, and a spec has Docker's fields.
   ...["labels", "serviceLabels", "driverOptions", "spec"],
   // These new fields only relax a check that the previous version lacks.
-  ...["ignoredPaths", "isRemote"],
+  ...["ignoredPaths", "isRemote", "composeProject"],
 ]);
 
 export function getSkeinVersion(description: NodeDescription | undefined): string | undefined {

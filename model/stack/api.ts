@@ -278,6 +278,8 @@ export interface StackActionStatus {
 }
 
 export interface StackComposeStatus {
+  /** The hostnames of the ready nodes whose projects are missing, because they have not answered the search. */
+  readonly UnsearchedNodes?: readonly string[];
   /** With the query parameter `search=true`, the projects that a new stack could take over. */
   readonly Projects: readonly ComposeProjectSummary[];
   readonly Takeover?: ComposeProjectSummary & { readonly Phase: TakeoverPhase; readonly Error?: string };

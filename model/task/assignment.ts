@@ -107,6 +107,8 @@ export interface TaskItem {
   readonly isOneOff?: true;
   /** Set if the task belongs to a preview. */
   readonly previewId?: string;
+  /** The project of Docker Compose on this node that the task's stack has taken over. */
+  readonly composeProject?: string;
   /** See `Task.volumeStoreId`. */
   readonly volumeStoreId?: string;
   /** See `Task.expectedVolumes`. */

@@ -192,6 +192,37 @@ test("leaves the project alone with --compose-project none, and for a file with 
   );
 });
 
+test("deploys nothing if a ready node fails the search, unless the user wants no takeover", async () => {
+  w1.engine.compose.listProjects = () => Promise.reject(new EngineError("away", "the engine does not respond"));
+  writeFile({ cron });
+  const { exitCode, stderr } = await run("stack deploy --yes shop");
+  expect([exitCode, listTasks(), listTasks(m1)]).toEqual([1, [], []]);
+  expect(stderr).toMatch(/search for a Compose project .* failed on .*--compose-project none/);
+  await mustRun("stack deploy --compose-project none shop");
+});
+
+test("stops a container that Compose has started before the task that replaces it", async () => {
+  await mustRun("stack deploy --yes store");
+  await mustRun("service stop store_db");
+  const { engine } = w1;
+  engine.compose.update("id-db", { isRunning: true, restartPolicy: "always" });
+  const mounts = [{ type: "bind", source: "/srv/shop/data", target: "/data", isWritable: true }];
+  const listRunning = engine.listRunning.bind(engine);
+  engine.listRunning = async () => [
+    ...(await listRunning()),
+    ...engine.compose.containers.flatMap(({ id, name, isRunning }) =>
+      isRunning ? { id, name, labels: {}, mounts } : [],
+    ),
+  ];
+  await mustRun("service start --timeout 10s store_db");
+  expect(listTasks()).toEqual(getTasks("store"));
+  expect(listCompose()).toEqual(["cron stopped no", "db stopped unless-stopped", "web stopped no"]);
+  expect(engine.calls.filter((call) => /^(stop|start) \w+.db/.test(call)).slice(-2)).toEqual([
+    "stop shop-db-1",
+    expect.stringMatching(/^start store_db/),
+  ]);
+});
+
 test("keeps a database's port open only if the project has published it on all addresses", async () => {
   writeFile({ db: { ...db, ports: ["5432:5432"] }, web, cron });
   expect((await run("stack deploy --yes shop")).stderr).toContain("port 5432 (PostgreSQL) needs an explicit address");

@@ -12,6 +12,7 @@ import { hasDatabaseFiles } from "../../engine/volumes/database-files.ts";
 import { inspectHostPath } from "../../engine/volumes/host-path.ts";
 import { label } from "../../naming.ts";
 import { listExclusiveTargets } from "../../replica-data.ts";
+import { stopReplacedContainers } from "./replaced-containers.ts";
 
 const foreignWriterFix = `stop that container, or set the label ${volumeSharingLabel}=on if both may write`;
 
@@ -24,7 +25,8 @@ export class OtherWriterError extends EngineError {
 
 /**
  * Keeps a task from starting while another container writes to its data. Services may share files with each other,
- * except those of a database. Nothing is known about a container that Skein does not manage, so it always blocks.
+ * except those of a database. Nothing is known about a container that Skein does not manage, so it blocks,
+ * unless the task has replaced it in a takeover.
  */
 export class WriterGuard {
   readonly #engine: Engine;
@@ -41,6 +43,10 @@ export class WriterGuard {
     const targets = listExclusiveTargets(task);
     if (targets.length === 0) return await start();
     const mounts = await listMounts(this.#engine, containerId, targets);
+    if (task.composeProject !== undefined && task.isCommand !== true) {
+      const writerIds = await this.#listForeignWriters(mounts);
+      if (writerIds.length > 0) await stopReplacedContainers(this.#engine.compose, task, writerIds, signal);
+    }
     const databases: ContainerMount[] = [];
     for (const mount of task.isCommand === true ? [] : mounts)
       if (describeDatabase(task, mount) !== undefined || (await hasDatabaseFiles(mount.source))) databases.push(mount);
@@ -73,6 +79,13 @@ export class WriterGuard {
           throw precondition(
             `container ${other.name}, which Skein does not manage, writes to ${describeData(mount)}, so the old task keeps running: ${foreignWriterFix}`,
           );
+  }
+
+  async #listForeignWriters(mounts: readonly ContainerMount[]): Promise<readonly string[]> {
+    const ids: string[] = [];
+    for (const other of (await this.#engine.listRunning()).filter(isForeign))
+      for (const mount of mounts) if ((await findSameData(mount, other.mounts)) !== undefined) ids.push(other.id);
+    return ids;
   }
 
   async #requireSoleWriter(

@@ -35,7 +35,11 @@ async function getStatus(manager: ManagerBackend, call: Call): Promise<ApiRespon
   const takeover = view.stack(stack)?.takeover;
   const isNew = !(takeover && isAdopting(takeover)) && listStackServices(view, stack).length === 0;
   const searches = isNew && call.query.get("search") === "true" && mayTakeOver(call.caller);
-  const replies = searches ? await queryNodes(manager, composeProjectsQuery, null, call.signal) : [];
+  const { replies = [], silentNodeIds = [] } = searches
+    ? await queryNodes(manager, composeProjectsQuery, null, call.signal)
+    : {};
+  // A node that is down must not block the deploys of the whole cluster.
+  const unsearched = silentNodeIds.filter((id) => manager.view().node(id)?.status.state === "ready");
   const isTaken = (nodeId: NodeId, { name }: ComposeProject): boolean =>
     [...view.stacks()].some(
       ({ takeover: other }) => other?.nodeId === nodeId && other.project.name === name && isAdopting(other),
@@ -44,6 +48,7 @@ async function getStatus(manager: ManagerBackend, call: Call): Promise<ApiRespon
     Projects: replies.flatMap(({ nodeId, reply }) =>
       reply.filter((project) => !isTaken(nodeId, project)).map((project) => summarize(view, nodeId, project)),
     ),
+    ...(unsearched.length > 0 && { UnsearchedNodes: unsearched.map((id) => getNodeName(view, id)) }),
     ...(takeover && {
       Takeover: {
         ...summarize(view, takeover.nodeId, takeover.project),
@@ -95,7 +100,7 @@ export async function readComposeFields(
     .filter((name) => name.startsWith(`${stack}_`) && !current.has(name) && [...view.volumesNamed(name)].length === 0)
     .map((name) => name.slice(stack.length + 1));
   if (keys.length === 0 || !seesVolumes || isPreview) return { ...(takeover && { takeover }) };
-  const replies = await queryNodes(manager, composeVolumesQuery, keys, call.signal);
+  const { replies } = await queryNodes(manager, composeVolumesQuery, keys, call.signal);
   const live = [...view.services()].filter(({ removedAt }) => removedAt === undefined);
   const used = new Set([...specs, ...live.flatMap(listActiveSpecs)].flatMap(listVolumes));
   const composeLosses = replies.flatMap(({ nodeId, reply }) =>
@@ -129,20 +134,30 @@ async function readProject(
   return { project, nodeId, isInferred: IsInferred };
 }
 
-/** Leaves out the nodes that do not reply, because one node must not block the deploys of the whole cluster. */
+interface NodeReplies<Result> {
+  readonly replies: readonly { readonly nodeId: NodeId; readonly reply: Result }[];
+  /** The connected nodes that have failed, or have not replied in time. */
+  readonly silentNodeIds: readonly NodeId[];
+}
+
 async function queryNodes<Request, Result>(
   manager: ManagerBackend,
   query: NodeQuery<Request, Result>,
   request: Request,
   signal: AbortSignal,
-): Promise<readonly { readonly nodeId: NodeId; readonly reply: Result }[]> {
+): Promise<NodeReplies<Result>> {
+  const nodeIds = [...manager.view().nodes()]
+    .map(({ id }) => id)
+    .filter((id) => query.isSupportedBy(manager.queryClientOf(id)));
   const results = await Promise.allSettled(
-    [...manager.view().nodes()].flatMap(({ id: nodeId }) => {
+    nodeIds.map(async (nodeId) => {
       const client = manager.queryClientOf(nodeId);
-      if (!query.isSupportedBy(client)) return [];
-      const sent = withTimeout(queryTimeoutMs, signal, (within) => query.send(client, request, within));
-      return sent.then((reply) => ({ nodeId, reply }));
+      const reply = await withTimeout(queryTimeoutMs, signal, (within) => query.send(client, request, within));
+      return { nodeId, reply };
     }),
   );
-  return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  return {
+    replies: results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : [])),
+    silentNodeIds: nodeIds.filter((_, index) => results[index]?.status === "rejected"),
+  };
 }
