@@ -41,7 +41,7 @@ test("logs the cause of each failure", async () => {
   }
 });
 
-test("names no task if a request has waited in vain for the only replica", { timeout: 30_000 }, async () => {
+test("names no task if a request has waited in vain for the only replica", async () => {
   const { apply, get, proxy } = createProxy();
   await apply([createRoute("shop.test", [], { replicas: 1 })]);
   expect((await get("http://shop.test/")).status).toBe(503);
