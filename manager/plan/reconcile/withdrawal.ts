@@ -145,9 +145,10 @@ function getNextWithdrawal(
   return mayLeave ? enter("faulty", conditionRules[fault.kind].label) : current;
 }
 
+/** A primary that is not ready may still serve its open connections, but only if it can write to its disk. */
 function serves(task: Task, node: Node): boolean {
   if (!isRunning(task) || node.status.state === "down") return false;
-  return isAvailable(task) || (passesPrimaryCheck(task) && !hasHungDisk(node));
+  return isAvailable(task) || (passesPrimaryCheck(task) && findMemberFault(node)?.kind === "packet-loss");
 }
 
 function getRecallTime({ since }: Withdrawal, { areServing, changedAt }: HealthyMembers): Instant {

@@ -277,8 +277,10 @@ export class ScenarioRunner {
       const task = assertPresent(this.print.task(alias), `task ${alias}`);
       const failure = { isPassing: false, output: "HTTP 503", ...(result === "unproven" && { keepsTraffic: true }) };
       const checks = {
-        ready: result === "unready" || result === "unproven" ? failure : { isPassing: true, output: "" },
-        primary: { isPassing: result === "primary", output: "" },
+        ready: ["unready", "unproven", "unready-primary"].includes(result ?? "")
+          ? failure
+          : { isPassing: true, output: "" },
+        primary: { isPassing: result === "primary" || result === "unready-primary", output: "" },
       };
       return this.#buildReport(assertPresent(task.nodeId, `node of ${alias}`), task, "running", { checks });
     });
