@@ -6,7 +6,7 @@ import { type BackOff, parseBackOff } from "../../../model/labels/service.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isStartFailure } from "../../../model/task/start-failure.ts";
-import type { Task, TaskRestart } from "../../../model/task/task.ts";
+import { failedOnFullDisk, type Task, type TaskRestart } from "../../../model/task/task.ts";
 
 export interface NextRestart {
   readonly delayMs: number;
@@ -23,7 +23,8 @@ export interface NextRestart {
  * attempts would be so far apart that their number would never reach that limit.
  *
  * A lower limit applies while the service is down, because a dependency may return at any moment. It does not apply to
- * a spec that has never started a container, such as one with a misspelled image. `siblings` are the slot's tasks.
+ * a spec that has never started a container, such as one with a misspelled image. The lower limit also applies on a
+ * full disk, because space may be freed at any moment. `siblings` are the slot's tasks.
  */
 export function getNextRestart(
   ended: Task,
@@ -44,7 +45,7 @@ export function getNextRestart(
     error: (error ?? message).slice(0, maxErrorLength),
     ...(isStartFailure(ended) && { ...(failedOn && { failedOn }), ...(hasRun && { hasRun }) }),
   };
-  const maxDelayMs = isDown && hasRun ? backOff.outageDelayMs : backOff.maxDelayMs;
+  const maxDelayMs = (isDown && hasRun) || failedOnFullDisk(ended) ? backOff.outageDelayMs : backOff.maxDelayMs;
   const { MaxAttempts = 0, Window = 0 } = ended.spec.RestartPolicy ?? {};
   const hasAttemptWindow = MaxAttempts > 0 && Window > 0;
   return { delayMs: backOff.isOn && !hasAttemptWindow ? applyBackoff(delayMs, attempt, maxDelayMs) : delayMs, restart };
