@@ -2,17 +2,40 @@ import type { View } from "../cluster/view.ts";
 import { minAvailableLabel } from "../labels/min-available.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { getHostname } from "../node/description.ts";
-import { isReplica } from "../release/hold.ts";
-import { failsReadyCheck } from "../task/checks.ts";
-import { compareByAge, isAssigned, isAvailable, isDesiredAlive, isLive, isSuccessor, type Task } from "../task/task.ts";
+import { getServingService, isReplica } from "../release/hold.ts";
+import { failsReadyCheck, passesPrimaryCheck } from "../task/checks.ts";
+import {
+  compareByAge,
+  isAssigned,
+  isAvailable,
+  isDesiredAlive,
+  isLive,
+  isRunning,
+  isSuccessor,
+  type Task,
+} from "../task/task.ts";
 import { isWithdrawn } from "../task/withdrawal.ts";
+import { getMajority } from "./members.ts";
 import type { Service } from "./service.ts";
+import type { ServiceSpec } from "./spec.ts";
 
 /* Explains why a planned change does not stop the next task. */
 
 type AvailabilityView = Pick<View, "node" | "tasksOfService">;
 
 const maxListedReplicas = 3;
+
+/**
+ * Returns the primaries that must keep running although they are not ready. Their check may only have timed out: an
+ * available member suggests that the primary works, and the available members are too few to take over.
+ */
+export function listIndispensablePrimaries(tasks: readonly Task[], spec: ServiceSpec): readonly Task[] {
+  const available = tasks.filter(isAvailable).length;
+  if (available === 0 || available >= Math.min(getMajority(spec), getServiceSettings(spec).minAvailable)) return [];
+  return tasks.filter(
+    (task) => isLive(task) && task.away === undefined && !isAvailable(task) && passesPrimaryCheck(task),
+  );
+}
 
 /** Returns undefined if the service can spare these tasks. */
 export function describeShortage(view: AvailabilityView, service: Service, stopping: number): string | undefined {
@@ -29,7 +52,11 @@ export function describeShortage(view: AvailabilityView, service: Service, stopp
     .filter(([, slotTasks]) => !slotTasks.some(isAvailable))
     .sort(([left], [right]) => left - right)
     .slice(0, maxListedReplicas)
-    .flatMap(([, slotTasks]) => slotTasks.slice(-1).map((task) => describeUnavailableTask(view, task)));
+    .flatMap(([, slotTasks]) => {
+      // A prepared successor only waits for the unready task.
+      const unready = slotTasks.filter((task) => isRunning(task) && task.away === undefined);
+      return (unready.length > 0 ? unready : slotTasks).slice(-1).map((task) => describeUnavailableTask(view, task));
+    });
   const required = `${minAvailable} ${minAvailable === 1 ? "replica" : "replicas"} must stay available (${rule})`;
   return causes.length === 0 ? required : `${required}, but ${causes.join(" and ")}`;
 }
@@ -37,8 +64,9 @@ export function describeShortage(view: AvailabilityView, service: Service, stopp
 /** Returns undefined unless the rolling update waits for a `ready` check or for `skein.min-available`. */
 export function describeUpdateWait(view: AvailabilityView, service: Service): string | undefined {
   const tasks = listReplicaTasks(view, service);
-  const availableIds = new Set(tasks.filter(isAvailable).map(({ id }) => id));
-  const isHeldBack = tasks.some((task) => isSuccessor(task) && availableIds.has(task.startAfterTask));
+  const kept = [...tasks.filter(isAvailable), ...listIndispensablePrimaries(tasks, getServingService(service).spec)];
+  const keptIds = new Set(kept.map(({ id }) => id));
+  const isHeldBack = tasks.some((task) => isSuccessor(task) && keptIds.has(task.startAfterTask));
   const shortage = isHeldBack ? describeShortage(view, service, 1) : undefined;
   const unready = tasks.find(
     (task) => task.specVersion === service.specVersion && task.away === undefined && failsReadyCheck(task),

@@ -1,6 +1,7 @@
 import type { View } from "../../../model/cluster/view.ts";
 import { minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { listIndispensablePrimaries } from "../../../model/service/availability.ts";
 import { isMember } from "../../../model/service/members.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { isAvailable, type Task } from "../../../model/task/task.ts";
@@ -77,8 +78,11 @@ export function createDisruptionBudget(
   // A new leader has no session with some nodes yet, and the previous leader's node has often failed.
   const isInDoubt = ({ nodeId }: Task): boolean =>
     nodeId !== undefined && view.node(nodeId)?.status.state === "unknown";
-  const uncounted = [...view.tasksOfService(id)].filter(
-    (task) => isAvailable(task) && (!isProtected(task) || isInDoubt(task)),
+  const tasks = [...view.tasksOfService(id)];
+  const uncounted = tasks.filter((task) => isAvailable(task) && (!isProtected(task) || isInDoubt(task)));
+  const primaryIds = new Set(listIndispensablePrimaries(tasks, spec).map((task) => task.id));
+  return new DisruptionBudget(
+    count() - uncounted.length - minAvailable,
+    (task) => isProtected(task) || primaryIds.has(task.id),
   );
-  return new DisruptionBudget(count() - uncounted.length - minAvailable, isProtected);
 }
