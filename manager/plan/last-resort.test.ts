@@ -13,7 +13,7 @@ const faults = {
   "disk-read-only": ["describe w1 readonly=/var/lib/docker"],
   "runtime-hung": ["describe w1 hang=stuck", "wait 10000"],
   "no-data-path": ["describe w1 mesh=none", "describe w2 unreachable=w1", "wait 15000"],
-  "disk-hung": ["describe w1 hung=/var/lib/docker"],
+  "disk-hung": ["describe w1 hung=/var/lib/docker", "wait 500"],
   "packet-loss": ["describe w2 lossy=w1", "describe w3 lossy=w1", "wait 5000"],
 } as const satisfies Partial<Record<ConditionKind, readonly string[]>>;
 

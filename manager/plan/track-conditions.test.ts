@@ -55,7 +55,7 @@ describe("packet loss", () => {
 describe("a hung disk", () => {
   test("moves a stateless task, which would block on its next lines of output", () => {
     const { play, listRunning } = startCluster();
-    expect(play("describe w1 hung=/data")).toContain("web.1b assigned on w2 for=web.1a");
+    expect(play("describe w1 hung=/data", "wait 500")).toContain("web.1b assigned on w2 for=web.1a");
     play(workElsewhere);
     expect(listRunning()).toEqual(["w2"]);
   });

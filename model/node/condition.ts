@@ -55,7 +55,9 @@ const rules = {
   "disk-hung": {
     label: "disk hung",
     level: "error",
-    delayMs: 0,
+    // If shared storage stalls, the first report is committed only afterwards, so the reports of the other nodes arrive
+    // before any member stops. A longer delay would prolong the outage of a primary whose disk alone hangs.
+    delayMs: 500,
     lastResortFor: "all",
     evacuates: "all",
     cannotStopTasks: true,
@@ -129,9 +131,10 @@ export function findMemberFault(node: Node): NodeCondition | undefined {
   return findCondition(node, ({ withdrawsMembers }) => withdrawsMembers);
 }
 
-/** Like `findMemberFault`, but includes packet loss that is still pending or unconfirmed. */
+/** Like `findMemberFault`, but includes a hang or packet loss that is still pending or unconfirmed. */
 export function mayHaveMemberFault(node: Node): boolean {
-  return findMemberFault(node) !== undefined || node.conditions?.some(({ kind }) => kind === "packet-loss") === true;
+  const hasPacketLoss = node.conditions?.some(({ kind }) => kind === "packet-loss") === true;
+  return findMemberFault(node) !== undefined || hasHungDisk(node) || hasPacketLoss;
 }
 
 export function hasHungDisk({ description }: Node): boolean {

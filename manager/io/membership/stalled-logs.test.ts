@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
+import { conditionRules } from "../../../model/node/condition.ts";
 import type { RaftStatus } from "../../../raft/io/types.ts";
 import { findNodeProblems } from "../../api/overview/problem.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
@@ -12,6 +13,8 @@ test("reports a reachable manager that saves no entry for 30 seconds, until it m
   const check = (seconds: number, index: number, reachable = true): boolean => {
     const status = { commitIndex: 9, matchIndexes: { 1: index }, members: [{ id: 1, reachable }] };
     world.observe(...detector.check(status as unknown as RaftStatus, world.state, seconds * 1_000));
+    world.now += conditionRules["disk-hung"].delayMs;
+    world.turn([]);
     return findNodeProblems(world.state, world.now).some(({ id }) => id === "disk-hung/m1");
   };
   expect([check(0, 1, false), check(60, 1, false), check(61, 1), check(95, 2), check(124, 2)]).not.toContain(true);
@@ -27,6 +30,8 @@ test("reports a ready manager that saves no entry and is only intermittently rea
   const check = (seconds: number, index: number, reachable: boolean): readonly string[] => {
     const status = { commitIndex: 9, matchIndexes: { 1: index }, members: [{ id: 1, reachable }] };
     world.observe(...detector.check(status as unknown as RaftStatus, world.state, seconds * 1_000));
+    world.now += conditionRules["disk-hung"].delayMs;
+    world.turn([]);
     return findNodeProblems(world.state, world.now).map(({ id }) => id);
   };
   expect([...check(0, 1, true), ...check(29, 1, false)]).toEqual([]);
