@@ -25,6 +25,7 @@ export const reset = command({
   arguments: { min: 1 },
   run: async (context, values, names) => {
     const query = { node: requireNode(values.node, usage) };
+    await requireVolumes(context, names, query.node);
     const effect = `delete the files of volume ${names.join(", ")} on ${query.node}`;
     await confirmDataLoss(context, {
       yes: values.yes,
@@ -32,18 +33,37 @@ export const reset = command({
       unattendedError: `this would ${effect}: add --yes to confirm`,
     });
     // Retire all volumes first, so that a member never starts with only some of its volumes empty.
-    for (const name of names) await context.api.post(`${getVolumePath(name)}/reset`, { query });
+    const rejections = new Map<string, CliError>();
+    for (const name of names) {
+      await context.api.post(`${getVolumePath(name)}/reset`, { query }).catch((error: unknown) => {
+        if (!(error instanceof CliError)) throw error;
+        rejections.set(name, error);
+      });
+    }
+    // A rejection must not end the command, because the members that have stopped start only after the removal.
     return await removeEach(context, names, async (name) => {
+      const rejection = rejections.get(name);
+      if (rejection !== undefined) throw rejection;
       if (await waitUntilUnused(context, name, query.node)) await removeCopy(context, name, query);
     });
   },
 });
 
+function listCopies({ api }: Context, node: string): Promise<readonly VolumeCopy[]> {
+  return api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
+}
+
+async function requireVolumes(context: Context, names: readonly string[], node: string): Promise<void> {
+  const copies = await listCopies(context, node);
+  const missing = names.find((name) => !copies.some(({ Name }) => Name === name));
+  if (missing !== undefined)
+    throw new CliError(`node ${node} has no volume ${missing}: see "skein volume ls --node ${node}"`);
+}
+
 /** Returns false if the volume no longer exists. */
 function waitUntilUnused(context: Context, name: string, node: string): Promise<boolean> {
   const poll = async () => {
-    const copies = await context.api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
-    const copy = copies.find(({ Name }) => Name === name);
+    const copy = (await listCopies(context, node)).find(({ Name }) => Name === name);
     return copy !== undefined && copy.Tasks.length > 0 ? {} : { done: { result: copy !== undefined } };
   };
   const onExpiry = (): never => {

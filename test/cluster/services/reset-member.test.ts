@@ -71,7 +71,15 @@ test.each([
   expect([running[1] === own, existsSync(world.path("w1", name, "row"))]).toEqual([false, false]);
 });
 
-test("rejects the reset of a volume that is not a member's", async () => {
+test("leaves no member stopped when another volume is missing or is not a member's", async () => {
   await world.createService("single");
-  expect(await cli("volume reset --yes single_data --node w1")).toMatchObject(failure("three or more members"));
+  const name = await createMembers("cache", "cache-{{.Task.Slot}}");
+  const before = await listRunning("cache");
+  expect(await cli(`volume reset --yes ${name} typo --node w1`)).toMatchObject(failure("node w1 has no volume typo"));
+  expect(await listRunning("cache")).toEqual(before);
+  expect(await cli(`volume reset --yes ${name} single_data --node w1`)).toMatchObject({
+    ...failure("three or more members"),
+    stdout: `${name}\n`,
+  });
+  expect(await untilRunning("cache")).not.toEqual(before);
 });
