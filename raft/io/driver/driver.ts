@@ -253,10 +253,14 @@ export class Driver implements RaftNode {
 
   async stop(): Promise<void> {
     if (this.#isStopped && !this.#mustCloseDisk) return;
+    const hasFailed = this.#mustCloseDisk;
     this.#mustCloseDisk = false;
     if (!this.#isStopped) this.#halt(new StoppedError());
     await this.#snapshotManager.idle();
-    await this.#disk.close();
+    await this.#disk.close().catch((error: unknown) => {
+      // `onFatal` has already reported the failure, and a failed disk also rejects the last writes.
+      if (!hasFailed) throw error;
+    });
   }
 
   /**

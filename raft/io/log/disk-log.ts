@@ -187,13 +187,16 @@ export class DiskLog {
     for (const rotation of this.#rotations) rotation.reject(new StoppedError());
     const file = this.#file;
     this.#file = undefined;
-    if (file !== undefined && !this.#hasFailed && !this.#full) {
-      this.#writer.addShutdownMarker(this.#syncedOffset);
-      await this.#write(file);
-      await this.#sync(file);
+    try {
+      if (file !== undefined && !this.#hasFailed && !this.#full) {
+        this.#writer.addShutdownMarker(this.#syncedOffset);
+        await this.#write(file);
+        await this.#sync(file);
+      }
+    } finally {
+      if (file !== undefined) await this.#options.files.close(file);
+      await this.#spareSegment.close();
     }
-    await this.#spareSegment.close();
-    if (file !== undefined) await this.#options.files.close(file);
   }
 
   #wake(): void {
