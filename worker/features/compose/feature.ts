@@ -33,7 +33,10 @@ export function createComposeFeature(host: FeatureHost): WorkerFeature {
       }),
       ...cleanUpQuery.handle(() => host.cleanUp()),
     },
-    onSynced: () => writers.ensureWatching(),
+    onSynced() {
+      writers.ensureWatching();
+      writers.scan();
+    },
     async stop() {
       await Promise.all([queue.idle(), writers.idle()]);
     },

@@ -6,6 +6,7 @@ import { volumeSharingLabel } from "../../../model/labels/volume-sharing.ts";
 import { toDormantPolicy, toServiceKey } from "../../../model/stack/compose-takeover.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerEvent } from "../../engine/engine.ts";
+import type { TaskRecord } from "../../io/executor/task-record.ts";
 import type { FeatureHost } from "../../io/feature.ts";
 import { findSharedData } from "../../io/volumes/writers.ts";
 import { label } from "../../naming.ts";
@@ -17,6 +18,7 @@ import { label } from "../../naming.ts";
 export class ComposeWriterWatcher {
   readonly #host: FeatureHost;
   #watching: Promise<void> | undefined;
+  #scanning: Promise<void> | undefined;
 
   constructor(host: FeatureHost) {
     this.#host = host;
@@ -31,8 +33,30 @@ export class ComposeWriterWatcher {
       });
   }
 
+  /** Finds the starts that no subscription has seen, for example while skeind was down. */
+  scan(): void {
+    this.#scanning ??= this.#checkRunning()
+      .catch((error: unknown) => this.#logFailure("failed to check the containers of Docker Compose", error))
+      .finally(() => {
+        this.#scanning = undefined;
+      });
+  }
+
   async idle(): Promise<void> {
-    await this.#watching;
+    await Promise.all([this.#watching, this.#scanning]);
+  }
+
+  /** Covers only projects that a stack has taken over, because another container may have started before the task. */
+  async #checkRunning(): Promise<void> {
+    const isReplacing = ({ context: { item, container } }: TaskRecord): boolean =>
+      item?.composeProject !== undefined && container?.state === "running";
+    if (![...this.#host.listTasks()].some(isReplacing)) return;
+    for (const { id, labels } of await this.#host.engine.listRunning())
+      if (labels[composeLabel.oneOff] === "False")
+        await this.#check(
+          { containerId: id, labels },
+          (task) => isReplacing(task) && task.context.item?.composeProject === labels[composeLabel.project],
+        );
   }
 
   async #watch(): Promise<void> {
@@ -42,7 +66,7 @@ export class ComposeWriterWatcher {
       for await (const event of await engine.events(composeLabel.oneOff, signal)) {
         if (event.action !== "start" || event.labels[composeLabel.oneOff] !== "False") continue;
         // Compose starts several containers at once, and none may wait for the kill of another.
-        const check: Promise<unknown> = this.#check(event)
+        const check: Promise<unknown> = this.#check(event, mayBeWriting)
           .catch((error: unknown) => this.#logFailure("failed to check a container of Docker Compose", error))
           .finally(() => checks.delete(check));
         checks.add(check);
@@ -52,18 +76,18 @@ export class ComposeWriterWatcher {
     }
   }
 
-  async #check({ containerId, labels }: ContainerEvent): Promise<void> {
+  async #check(
+    { containerId, labels }: Pick<ContainerEvent, "containerId" | "labels">,
+    isWriter: (task: TaskRecord) => boolean,
+  ): Promise<void> {
     const { engine } = this.#host;
     if (label.taskId in labels) return;
     const key = toServiceKey(labels[composeLabel.service] ?? "");
-    for (const { context } of [...this.#host.listTasks()]) {
-      const { item, container } = context;
+    for (const task of [...this.#host.listTasks()]) {
+      const { item, container } = task.context;
       if (item === undefined || container === undefined) continue;
       if (item.serviceName !== `${item.serviceLabels[stackLabel]}_${key}`) continue;
-      // A task that is starting may already have checked for other writers.
-      const isWriter =
-        container.state === "running" || (container.state === "created" && item.desiredState === "running");
-      const data = isWriter ? await findSharedData(engine, item, container.id, containerId) : undefined;
+      const data = isWriter(task) ? await findSharedData(engine, item, container.id, containerId) : undefined;
       if (data !== undefined) return await this.#kill(containerId, item, data);
     }
   }
@@ -89,4 +113,13 @@ export class ComposeWriterWatcher {
     if (!this.#host.signal.aborted && !isEngineError(error, "away") && !isEngineError(error, "absent"))
       this.#host.log("warn", message, { reason: getErrorMessage(error) });
   }
+}
+
+/**
+ * A task that is starting may already have checked for other writers. After a reboot, its container stays "exited" until
+ * the engine has finished the start.
+ */
+function mayBeWriting({ context: { item, container }, abortController }: TaskRecord): boolean {
+  const isStarting = container?.state === "created" || abortController !== undefined;
+  return container?.state === "running" || (isStarting && item?.desiredState === "running");
 }
