@@ -174,6 +174,15 @@ test.each(["shop", "store"])(
   },
 );
 
+test("stops the containers in the file's order if Compose has recorded no dependencies", async () => {
+  w1.engine.compose.update("id-web", { dependsOn: [] });
+  await mustRun("stack deploy --yes shop");
+  expect(w1.engine.calls.filter((call) => /^stop shop-(web|db)/.test(call))).toEqual([
+    "stop shop-web-1",
+    "stop shop-db-1",
+  ]);
+});
+
 test("names the services and the data that the file leaves behind", async () => {
   writeFile({ db: { ...db, volumes: ["files:/data"] }, web: { ...web, deploy: { mode: "global" } } });
   const { stderr } = await run("stack deploy shop");
@@ -358,6 +367,24 @@ describe("returns to Compose", () => {
   test("without stopping a container if an image is missing", async () => {
     writeFile({ db, cron, web: { ...web, image: "web:absent" } });
     await expectUndone(run("stack deploy --yes shop"), "failed to pull the image of shop_web");
+    expect(w1.engine.calls.filter((call) => call.startsWith("stop"))).toEqual([]);
+  });
+
+  test("without stopping a container if a host path is missing", async () => {
+    writeFile({ db: { ...db, volumes: ["/absent/data:/data"] }, cron, web });
+    const cause = "mounts /absent/data, which does not exist on the project's node: mount /srv/shop/data";
+    await expectUndone(run("stack deploy --yes shop"), cause);
+    expect(w1.engine.calls.filter((call) => call.startsWith("stop"))).toEqual([]);
+  });
+
+  test("without stopping a container if a volume has other options", async () => {
+    await w1.engine.createVolume("shop_files", {});
+    const volumes = { files: { driver_opts: { type: "none", o: "bind", device: "/home/me/files" } } };
+    writeFileSync(
+      join(cluster.directory, "checkout/compose.yaml"),
+      JSON.stringify({ services: { db, web, cron }, volumes }),
+    );
+    await expectUndone(run("stack deploy --yes shop"), "but service shop_web requests device=/home/me/files");
     expect(w1.engine.calls.filter((call) => call.startsWith("stop"))).toEqual([]);
   });
 

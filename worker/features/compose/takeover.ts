@@ -6,13 +6,17 @@ import {
   type ComposeContainer,
   type ComposeProject,
   listAnonymousMounts,
+  listReplacedContainers,
   type TakeoverOperation,
   toDormantPolicy,
 } from "../../../model/stack/compose-takeover.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isTerminal } from "../../../model/task/task.ts";
+import { normalizePath } from "../../../model/volume/data-mount.ts";
+import { inspectHostPath } from "../../engine/volumes/host-path.ts";
 import type { FeatureHost } from "../../io/feature.ts";
 import { label } from "../../naming.ts";
+import { formatVolume, getRequestedVolume, matchesRequest } from "../../volume-options.ts";
 
 type Failures = readonly string[];
 
@@ -33,9 +37,36 @@ async function prepare(
 ): Promise<Failures> {
   for (const { source } of project.containers.flatMap(listAnonymousMounts))
     await host.engine.volumeStore.track(source, { [stackLabel]: stack });
+  const failures = await collect(tasks, (task) => checkMounts(host, project, task));
+  if (failures.length > 0) return failures;
   return await collect(tasks, (task) =>
     attempt(host, `pull the image of ${task.serviceName}`, () => host.pullImage(task, host.signal)),
   );
+}
+
+/** Finds the mounts with which the task would be rejected. A file with $PWD has such mounts on another computer. */
+async function checkMounts({ engine }: FeatureHost, project: ComposeProject, task: TaskItem): Promise<Failures> {
+  const { serviceName: Name, serviceLabels: Labels, spec } = task;
+  const container = listReplacedContainers(project, { Name, Labels }).find(({ isRunning }) => isRunning);
+  if (container === undefined) return [];
+  const failures: string[] = [];
+  for (const mount of spec.ContainerSpec.Mounts ?? []) {
+    const { Type, Source = "", Target = "", BindOptions } = mount;
+    if (Source.includes("{{")) continue;
+    const current = container.mounts.find(({ target }) => target === normalizePath(Target))?.source;
+    const isNewPath = Type === "bind" && BindOptions?.CreateMountpoint !== true && current !== normalizePath(Source);
+    if (isNewPath && (await inspectHostPath(Source)) === "missing") {
+      const fix = current === undefined ? "create it" : `mount ${current}, as container ${container.name} does`;
+      failures.push(`service ${Name} mounts ${Source}, which does not exist on the project's node: ${fix}`);
+    }
+    const requested = getRequestedVolume(mount);
+    const found = requested && current === Source ? await engine.volume(Source) : undefined;
+    if (requested !== undefined && found !== undefined && !matchesRequest(found, requested))
+      failures.push(
+        `volume ${Source} has ${formatVolume(found)}, but service ${Name} requests ${formatVolume(requested)}: put the volume's options into the file`,
+      );
+  }
+  return failures;
 }
 
 async function stop(host: FeatureHost, project: ComposeProject): Promise<Failures> {
@@ -50,7 +81,7 @@ async function stop(host: FeatureHost, project: ComposeProject): Promise<Failure
   );
   if (failures.length > 0) return failures;
   return await runInOrder(
-    current,
+    project.containers.filter(({ id }) => current.some((other) => other.id === id)),
     (container, other) => other.dependsOn.some(({ service }) => service === container.service),
     ({ id, name }) => attempt(host, `stop container ${name}`, () => compose.stop(id, host.signal)),
   );

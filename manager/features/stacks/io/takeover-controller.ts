@@ -74,7 +74,7 @@ async function send(
   }
 }
 
-/** Builds assignments with only the fields that determine each service's image, because the services do not exist yet. */
+/** Builds assignments with only the fields that determine each image and mount, because the services do not exist yet. */
 function listImageTasks(view: IndexedView, stack: string): readonly TaskItem[] {
   const { services = [], registryAuths = [] } = findPendingPlan(view, stack) ?? {};
   return services.map((entry) => {

@@ -2,6 +2,7 @@ import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
+import { dependsOnLabel } from "../../../../model/labels/stack.ts";
 import { takeoverLabel } from "../../../../model/labels/takeover.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
@@ -45,7 +46,7 @@ export function openTakeover(draft: Draft, request: DeployRequest, now: Instant)
     return earlier && isAdopting(earlier) ? withNetworkLabels(request, earlier.project) : request;
   const specs = request.services.map(({ spec }) => spec);
   requireTakeover(draft, request, source, specs);
-  const project = withOriginalPolicies(source.project, earlier);
+  const project = withDependencies(withOriginalPolicies(source.project, earlier), specs);
   const stored = { ...project, containers: project.containers.map((container) => omit(container, ["settings"])) };
   putTakeover(
     draft,
@@ -109,6 +110,18 @@ function withOriginalPolicies(project: ComposeProject, earlier: ComposeTakeover 
   const containers = project.containers.map((container) => {
     const { restartPolicy } = known.find(({ id }) => id === container.id) ?? container;
     return { ...container, restartPolicy };
+  });
+  return { ...project, containers };
+}
+
+/** Version 1 of Compose does not record `depends_on` in its containers, so the file has to supply the order. */
+function withDependencies(project: ComposeProject, specs: readonly ServiceSpec[]): ComposeProject {
+  if (project.containers.some(({ dependsOn }) => dependsOn.length > 0)) return project;
+  const containers = project.containers.map((container) => {
+    const spec = specs.find((each) => listReplacedContainers(project, each).includes(container));
+    const keys = spec?.Labels[dependsOnLabel]?.split(",") ?? [];
+    // The label lacks the conditions. Only a container with a health check is awaited.
+    return { ...container, dependsOn: keys.map((service) => ({ service, needsHealth: true })) };
   });
   return { ...project, containers };
 }
