@@ -97,7 +97,7 @@ const listCompose = (): readonly string[] =>
     ({ service, isRunning, restartPolicy }) => `${service} ${isRunning ? "running" : "stopped"} ${restartPolicy}`,
   );
 const original = ["cron running no", "db running always", "web running on-failure:3"];
-const takenOver = ["cron stopped no", "db stopped no", "web stopped no"];
+const takenOver = ["cron stopped no", "db stopped unless-stopped", "web stopped unless-stopped"];
 
 /** Lists each running task with the sources of its mounts. */
 const listTasks = ({ engine }: TestNode = w1): readonly string[] =>
@@ -225,7 +225,7 @@ test("stops a container that Compose has started before the task that replaces i
   ];
   await mustRun("service start --timeout 10s store_db");
   expect(listTasks()).toEqual(getTasks("store"));
-  expect(listCompose()).toEqual(["cron stopped no", "db stopped unless-stopped", "web stopped no"]);
+  expect(listCompose()).toEqual(takenOver);
   expect(engine.calls.filter((call) => /^(stop|start) \w+.db/.test(call)).slice(-2)).toEqual([
     "stop shop-db-1",
     expect.stringMatching(/^start store_db/),

@@ -75,13 +75,17 @@ async function stop(host: FeatureHost, project: ComposeProject): Promise<Failure
   const added = current.filter(({ id }) => !project.containers.some((known) => known.id === id));
   if (added.length > 0)
     return added.map(({ name }) => `Docker Compose has created container ${name} during the deploy`);
-  // The engine starts a stopped container at the next boot if its policy is `always` or `on-failure`.
-  const failures = await collect(current, ({ id, name }) =>
-    attempt(host, `turn off the restart policy of container ${name}`, () => compose.setRestartPolicy(id, "no")),
+  const containers = project.containers.filter(({ id }) => current.some((other) => other.id === id));
+  // The engine starts a stopped container at the next boot if its policy is `always` or `on-failure`. The new policy
+  // must also suit a user who uninstalls Skein, and returns to Compose without removing the stack.
+  const failures = await collect(containers, (container) =>
+    attempt(host, `change the restart policy of container ${container.name}`, () =>
+      compose.setRestartPolicy(container.id, container.isRunning ? toDormantPolicy(container) : "no"),
+    ),
   );
   if (failures.length > 0) return failures;
   return await runInOrder(
-    project.containers.filter(({ id }) => current.some((other) => other.id === id)),
+    containers,
     (container, other) => other.dependsOn.some(({ service }) => service === container.service),
     ({ id, name }) => attempt(host, `stop container ${name}`, () => compose.stop(id, host.signal)),
   );
