@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import { type Outcome, skein } from "../../../cli/test/session.ts";
+import { composeLabel } from "../../../model/labels/compose.ts";
 import type { ComposeContainer } from "../../../model/stack/compose-takeover.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
@@ -210,27 +211,39 @@ test("deploys nothing if a ready node fails the search, unless the user wants no
   await mustRun("stack deploy --compose-project none shop");
 });
 
-test("stops a container that Compose has started before the task that replaces it", async () => {
-  await mustRun("stack deploy --yes store");
-  await mustRun("service stop store_db");
-  const { engine } = w1;
-  engine.compose.update("id-db", { isRunning: true, restartPolicy: "always" });
-  const mounts = [{ type: "bind", source: "/srv/shop/data", target: "/data", isWritable: true }];
-  const listRunning = engine.listRunning.bind(engine);
-  engine.listRunning = async () => [
-    ...(await listRunning()),
-    ...engine.compose.containers.flatMap(({ id, name, isRunning }) =>
-      isRunning ? { id, name, labels: {}, mounts } : [],
-    ),
-  ];
-  await mustRun("service start --timeout 10s store_db");
-  expect(listTasks()).toEqual(getTasks("store"));
-  expect(listCompose()).toEqual(takenOver);
-  expect(engine.calls.filter((call) => /^(stop|start) \w+.db/.test(call)).slice(-2)).toEqual([
-    "stop shop-db-1",
-    expect.stringMatching(/^start store_db/),
-  ]);
-});
+test.each(["has started", "is starting"])(
+  "stops a container that Compose %s before the task that replaces it",
+  async (state) => {
+    await mustRun("stack deploy --yes store");
+    await mustRun("service stop store_db");
+    const { engine } = w1;
+    engine.compose.update("id-db", { isRunning: state === "has started", restartPolicy: "always" });
+    const [list, inspect] = [engine.list.bind(engine), engine.inspect.bind(engine)];
+    const labels = { [composeLabel.project]: "shop", [composeLabel.service]: "db" };
+    engine.list = async (label) =>
+      label === composeLabel.configHash ? [{ id: "id-db", state: "exited", health: undefined, labels }] : list(label);
+    // Like the real engine, responds to an inspection when the start has finished.
+    engine.inspect = (id) => {
+      if (id === "id-db") engine.compose.update(id, { isRunning: true });
+      return inspect(id);
+    };
+    const mounts = [{ type: "bind", source: "/srv/shop/data", target: "/data", isWritable: true }];
+    const listRunning = engine.listRunning.bind(engine);
+    engine.listRunning = async () => [
+      ...(await listRunning()),
+      ...engine.compose.containers.flatMap(({ id, name, isRunning }) =>
+        isRunning ? { id, name, labels: {}, mounts } : [],
+      ),
+    ];
+    await mustRun("service start --timeout 10s store_db");
+    expect(listTasks()).toEqual(getTasks("store"));
+    expect(listCompose()).toEqual(takenOver);
+    expect(engine.calls.filter((call) => /^(stop|start) \w+.db/.test(call)).slice(-2)).toEqual([
+      "stop shop-db-1",
+      expect.stringMatching(/^start store_db/),
+    ]);
+  },
+);
 
 test("keeps a database's port open only if the project has published it on all addresses", async () => {
   writeFile({ db: { ...db, ports: ["5432:5432"] }, web, cron });

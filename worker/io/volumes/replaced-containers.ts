@@ -1,7 +1,24 @@
+import { isEngineError } from "../../../base/docker/error.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { type ComposeContainer, toDormantPolicy } from "../../../model/stack/compose-takeover.ts";
+import { composeLabel } from "../../../model/labels/compose.ts";
+import { type ComposeContainer, toDormantPolicy, toServiceKey } from "../../../model/stack/compose-takeover.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
-import type { ComposeEngine } from "../../engine/engine.ts";
+import type { ComposeEngine, Engine } from "../../engine/engine.ts";
+
+/**
+ * Waits for the starts of the replaced containers that are in progress, which can take seconds at boot. The engine lists
+ * such a container as stopped, but responds to its inspection only after the start.
+ */
+export async function awaitReplacedStarts(engine: Engine, task: TaskItem): Promise<void> {
+  for (const { id, labels } of await engine.list(composeLabel.configHash)) {
+    const name = `${task.serviceLabels[stackLabel]}_${toServiceKey(labels[composeLabel.service] ?? "")}`;
+    if (labels[composeLabel.project] !== task.composeProject || name !== task.serviceName) continue;
+    await engine.inspect(id).catch((error: unknown) => {
+      // A damaged container cannot start, and must not block the task.
+      if (!isEngineError(error, "refused")) throw error;
+    });
+  }
+}
 
 /**
  * Stops the containers of the Compose service that the task has replaced. They run again if a systemd unit calls

@@ -12,7 +12,7 @@ import { hasDatabaseFiles } from "../../engine/volumes/database-files.ts";
 import { inspectHostPath } from "../../engine/volumes/host-path.ts";
 import { label } from "../../naming.ts";
 import { listExclusiveTargets } from "../../replica-data.ts";
-import { stopReplacedContainers } from "./replaced-containers.ts";
+import { awaitReplacedStarts, stopReplacedContainers } from "./replaced-containers.ts";
 
 const foreignWriterFix = `stop that container, or set the label ${volumeSharingLabel}=on if both may write`;
 
@@ -44,6 +44,7 @@ export class WriterGuard {
     if (targets.length === 0) return await start();
     const mounts = await listMounts(this.#engine, containerId, targets);
     if (task.composeProject !== undefined && task.isCommand !== true) {
+      await awaitReplacedStarts(this.#engine, task);
       const writerIds = await this.#listForeignWriters(mounts);
       if (writerIds.length > 0) await stopReplacedContainers(this.#engine.compose, task, writerIds, signal);
     }
