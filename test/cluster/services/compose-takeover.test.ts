@@ -401,6 +401,21 @@ describe("returns to Compose", () => {
     expect(w1.engine.calls.filter((call) => call.startsWith("stop"))).toEqual([]);
   });
 
+  test("without stopping a container if another container writes to the data, unless the service shares it", async () => {
+    const { engine } = w1;
+    const mounts = [{ type: "bind", source: "/srv/shop/data", target: "/data", isWritable: true }];
+    const listRunning = engine.listRunning.bind(engine);
+    engine.listRunning = async () => [
+      ...(await listRunning()),
+      ...["id-db", "backup"].map((id) => ({ id, name: id, labels: {}, mounts })),
+    ];
+    const cause = "container backup, which is not part of the project, writes to /srv/shop/data";
+    await expectUndone(run("stack deploy --yes --timeout 20s shop"), cause);
+    expect(engine.calls.filter((call) => call.startsWith("stop"))).toEqual([]);
+    writeFile({ db: { ...db, deploy: { ...deploy, labels: { "skein.volume-sharing": "on" } } }, web, cron });
+    await mustRun("stack deploy --yes shop");
+  });
+
   test("if a container does not stop", async () => {
     w1.engine.compose.beforeCall = (call) => {
       if (call === "stop shop-db-1") throw new EngineError("refused", "permission denied");

@@ -15,6 +15,7 @@ import { isTerminal } from "../../../model/task/task.ts";
 import { normalizePath } from "../../../model/volume/data-mount.ts";
 import { inspectHostPath } from "../../engine/volumes/host-path.ts";
 import type { FeatureHost } from "../../io/feature.ts";
+import { describeBlockingWriter } from "../../io/volumes/writers.ts";
 import { label } from "../../naming.ts";
 import { formatVolume, getRequestedVolume, matchesRequest } from "../../volume-options.ts";
 
@@ -44,12 +45,14 @@ async function prepare(
   );
 }
 
-/** Finds the mounts with which the task would be rejected. A file with $PWD has such mounts on another computer. */
+/** Finds the mounts with which the task would not start, such as paths with $PWD in a deploy from another computer. */
 async function checkMounts({ engine }: FeatureHost, project: ComposeProject, task: TaskItem): Promise<Failures> {
   const { serviceName: Name, serviceLabels: Labels, spec } = task;
   const container = listReplacedContainers(project, { Name, Labels }).find(({ isRunning }) => isRunning);
   if (container === undefined) return [];
-  const failures: string[] = [];
+  const projectIds = project.containers.map(({ id }) => id);
+  const writer = await describeBlockingWriter(engine, task, container.id, projectIds);
+  const failures = writer === undefined ? [] : [writer];
   for (const mount of spec.ContainerSpec.Mounts ?? []) {
     const { Type, Source = "", Target = "", BindOptions } = mount;
     if (Source.includes("{{")) continue;

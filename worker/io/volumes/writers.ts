@@ -126,6 +126,23 @@ export async function findSharedData(
   return undefined;
 }
 
+/** Describes a container outside the project that would keep the task from starting on the data of Compose's container. */
+export async function describeBlockingWriter(
+  engine: Engine,
+  task: TaskItem,
+  containerId: string,
+  projectIds: readonly string[],
+): Promise<string | undefined> {
+  const running = await engine.listRunning();
+  const targets = listExclusiveTargets(task);
+  const mounts = running.find(({ id }) => id === containerId)?.mounts ?? [];
+  for (const other of running.filter((each) => isForeign(each) && !projectIds.includes(each.id)))
+    for (const mount of mounts.filter(({ target }) => targets.includes(normalizePath(target))))
+      if ((await findSameData(mount, other.mounts)) !== undefined)
+        return `container ${other.name}, which is not part of the project, writes to ${describeData(mount)} of service ${task.serviceName}: ${foreignWriterFix}`;
+  return undefined;
+}
+
 async function listMounts(
   engine: Engine,
   containerId: string,

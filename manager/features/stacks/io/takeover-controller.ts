@@ -1,5 +1,7 @@
 import { never } from "../../../../base/clock.ts";
 import { asId } from "../../../../base/id.ts";
+import { isGlobal } from "../../../../model/cluster/replica.ts";
+import { isDataShareable } from "../../../../model/labels/volume-sharing.ts";
 import { composeTakeoverQuery } from "../../../../model/parse/node-queries.ts";
 import { getAuthForImage } from "../../../../model/service/registry-auth.ts";
 import {
@@ -78,12 +80,14 @@ async function send(
 function listImageTasks(view: IndexedView, stack: string): readonly TaskItem[] {
   const { services = [], registryAuths = [] } = findPendingPlan(view, stack) ?? {};
   return services.map((entry) => {
-    const { Name, Labels, TaskTemplate } = getSpec(view, entry);
+    const spec = getSpec(view, entry);
+    const { Name, Labels, TaskTemplate } = spec;
     const auth = entry.auth === undefined ? undefined : registryAuths[entry.auth];
     const registryAuth = auth && getAuthForImage(auth, TaskTemplate.ContainerSpec.Image);
     return withStoredImage(view, {
       ...{ kind: "task", id: asId(Name), serviceId: asId(Name), serviceName: Name, serviceLabels: Labels, slot: 1 },
       ...{ spec: TaskTemplate, desiredState: "ready", attachments: [], gatewayAddress: "", ports: [] },
+      ...(!isGlobal(spec) && !isDataShareable(spec) && { data: { isExclusive: true } }),
       ...(registryAuth !== undefined && { registryAuth }),
     });
   });
