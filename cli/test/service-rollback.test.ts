@@ -37,6 +37,24 @@ describe.each([
   });
 });
 
+test("gates another device of a bind volume, and keeps the device in a rollback", async () => {
+  const mount = (device: string): string =>
+    `type=volume,src=files,dst=/files,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=${device}`;
+  await run(`create -d --no-resolve-image --name web --mount ${mount("/srv/a")} web:1`);
+  const change = (device: string) => run(`update --no-resolve-image --mount-add ${mount(device)} web`);
+  expect(await change("/srv/b")).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("no longer points to /srv/a"),
+  });
+  expect(await change("/srv/a/")).toMatchObject({ exitCode: 0 });
+  await update(`--image web:2 --mount-add ${mount("/srv/b")} web`);
+  expect((await run("rollback web")).stderr).toContain("keeps its data in files");
+  expect(getSpec("web")?.TaskTemplate.ContainerSpec).toMatchObject({
+    Image: "web:1",
+    Mounts: [{ VolumeOptions: { DriverConfig: { Options: { device: "/srv/b" } } } }],
+  });
+});
+
 test("restores a database's environment variables", async () => {
   await update("--env-add A=1 db");
   expect(await run("rollback db")).toMatchObject({ exitCode: 0, stderr: "" });

@@ -16,7 +16,7 @@ import { listDataSources } from "../stack/spec.ts";
 import { formatVolumeName } from "../volume/display-name.ts";
 import { isDatabaseService } from "./database-service.ts";
 import { describeRemovedMembers } from "./members.ts";
-import { isDataMount } from "./mount-kind.ts";
+import { findReplacedDevice, isDataMount } from "./mount-kind.ts";
 import { volumeIgnoreLabel } from "./outside-data.ts";
 import { isSameImage, shortenImage } from "./same-image.ts";
 import type { Secret } from "./secret.ts";
@@ -115,6 +115,7 @@ function listLostMounts(data: ServiceSpec, target: ServiceSpec): readonly Mount[
   const isDatabase = isDatabaseService(data);
   return (own ?? []).filter(isDataMount).filter((mount) => {
     const same = (others ?? []).filter((other) => getLocation(other) === getLocation(mount));
+    if (same.some((other) => findReplacedDevice(mount, other) !== undefined)) return true;
     if (same.some((other) => getPath(other) === getPath(mount))) return false;
     const isSwitched = others?.some((other) => isDataMount(other) && getPath(other) === getPath(mount)) === true;
     return isDatabase || isSwitched || (mount.Type !== "bind" && same.length === 0);

@@ -57,4 +57,15 @@ export function isLocalVolume(driver: string, options: Labels): boolean {
   return (driver === "" || driver === "local") && !nonLocalFsTypes.test(options["type"] ?? "");
 }
 
+/** Returns the host path of a bind volume if `next` points the same volume at another host path. */
+export function findReplacedDevice(mount: MountFields, next: MountFields): string | undefined {
+  const [before, after] = [getBindDevice(mount), getBindDevice(next)];
+  return mount.Source === next.Source && after !== undefined && after !== before ? before : undefined;
+}
+
+function getBindDevice({ VolumeOptions }: MountFields): string | undefined {
+  const { o = "", device } = VolumeOptions?.DriverConfig?.Options ?? {};
+  return /(^|,)r?bind(,|$)/.test(o) ? device?.replace(/\/+$/, "") : undefined;
+}
+
 const nonLocalFsTypes = /^(nfs|cifs|smb|ceph|glusterfs|9p|tmpfs)/i;

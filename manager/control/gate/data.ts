@@ -1,6 +1,6 @@
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import { getServingService } from "../../../model/release/hold.ts";
-import { isDataMount } from "../../../model/service/mount-kind.ts";
+import { findReplacedDevice, isDataMount } from "../../../model/service/mount-kind.ts";
 import { omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { Mount } from "../../../model/service/spec.ts";
@@ -35,6 +35,11 @@ export function listLostData({ services, changed }: Transition): readonly Loss[]
       const from = formatLocation(old, before);
       if (next !== undefined && isDataMount(next) && getLocation(next) !== location)
         return [describeSwitch(from, old, { service, mount: next })];
+      const device = next && findReplacedDevice(old, next);
+      if (device !== undefined)
+        return [
+          `service ${name} starts on empty or older data, because volume ${from} no longer points to ${device}. The current data is not copied: to keep using that data, set the volume's device to ${device} again`,
+        ];
       const isDatabase = before !== undefined && isDatabaseDirectory(before.spec, old);
       const moved = findMovedMount(old, kept.get(location) ?? []);
       if (moved !== undefined && (old.Type !== "bind" || isDatabase))
