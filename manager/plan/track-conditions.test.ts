@@ -66,6 +66,29 @@ describe("a hung disk", () => {
   });
 });
 
+describe("two connected nodes", () => {
+  function startPair() {
+    const cluster = startCluster();
+    cluster.play("availability m1 active", "kill w2", "kill w3", "kill w4", "wait 60000");
+    return cluster;
+  }
+
+  test.each(["hung=/data", "hang=stuck"])("move a stateless task off the only node that reports %s", (report) => {
+    const { play, listRunning } = startPair();
+    expect(play(`describe w1 ${report}`, "wait 10000")).toContain("web.1b assigned on m1 for=web.1a");
+    play("work m1");
+    expect(listRunning()).toEqual(["m1"]);
+  });
+
+  test.each([
+    ["both disks hang", ["describe w1 hung=/data", "describe m1 hung=/data"]],
+    ["packets are lost between them", ["describe w1 lossy=m1", "describe m1 lossy=w1"]],
+    ["only one has noticed a broken data path", ["describe w1 mesh=none", "describe m1 unreachable=w1"]],
+  ])("move no task when %s", (_, reports) => {
+    expect(startPair().play(...reports, "wait 60000")).not.toContain("web");
+  });
+});
+
 describe("a hung runtime", () => {
   test("moves a stop-first task after the delay, and stops it only when its successor runs", () => {
     const { play, listRunning, listConditions } = startCluster();

@@ -1,7 +1,13 @@
 import { type Instant, never } from "../../base/clock.ts";
 import { getMinimum } from "../../base/collections.ts";
 import type { NodeId } from "../../base/id.ts";
-import { conditionKinds, conditionRules, findCondition, type NodeCondition } from "../../model/node/condition.ts";
+import {
+  type ConditionKind,
+  conditionKinds,
+  conditionRules,
+  findCondition,
+  type NodeCondition,
+} from "../../model/node/condition.ts";
 import { collectEvidence, type Evidence, listEvidenceExpiries } from "../../model/node/condition-evidence.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
@@ -27,7 +33,7 @@ export function trackConditions(draft: Draft, { clusterIndex, now }: PlanContext
   for (const kind of conditionKinds) {
     const affected = evidenceByKind.get(kind) ?? [];
     const affectedCount = affected.filter(({ node }) => node.status.state !== "down").length;
-    const isWidespread = conditionRules[kind].evacuates !== undefined && affectedCount * 2 >= connectedCount;
+    const isWidespread = isWidespreadFault(kind, affectedCount, connectedCount);
     for (const evidence of affected) {
       const condition = buildCondition(evidence, isWidespread, now);
       conditionsByNode.set(evidence.node, [...(conditionsByNode.get(evidence.node) ?? []), condition]);
@@ -40,6 +46,14 @@ export function trackConditions(draft: Draft, { clusterIndex, now }: PlanContext
     const { conditions: _, ...rest } = draft.node(node.id) ?? node;
     draft.put("node", conditions === undefined ? rest : { ...rest, conditions });
   }
+}
+
+/** Whether so many nodes have a condition that its cause is probably not one node, and moving tasks gains nothing. */
+function isWidespreadFault(kind: ConditionKind, affectedCount: number, connectedCount: number): boolean {
+  const { evacuates, cannotStopTasks } = conditionRules[kind];
+  // A node detects its own hang. A network fault between two nodes, in contrast, could be the fault of either node.
+  if (cannotStopTasks === true && affectedCount === 1 && connectedCount === 2) return false;
+  return evacuates !== undefined && affectedCount * 2 >= connectedCount;
 }
 
 function buildCondition(

@@ -92,7 +92,7 @@ export interface NodeCondition {
   /**
    * - `pending`: the rule's delay has not elapsed. The condition is hidden, and has no effect.
    * - `unconfirmed`: too few other nodes report the fault. The condition is shown, and has no effect.
-   * - `widespread`: the condition would move tasks, but at least half of the nodes have it. The node is only avoided.
+   * - `widespread`: the condition would move tasks, but too many nodes have it. The node is only avoided.
    */
   readonly state: "pending" | "unconfirmed" | "widespread" | "active";
 }

@@ -132,7 +132,10 @@ function mayRunTwice(state: State, task: Task): boolean {
 
 function isInMinority(state: State, kind: ConditionKind | undefined): boolean {
   const nodes = [...state.nodes()].filter(({ status }) => status.state !== "down");
-  return nodes.filter(({ conditions }) => conditions?.some((other) => other.kind === kind)).length * 2 < nodes.length;
+  const affected = nodes.filter(({ conditions }) => conditions?.some((other) => other.kind === kind)).length;
+  // The healthy node of a pair outweighs a node that reports its own hang.
+  const isHang = kind === "runtime-hung" || kind === "disk-hung";
+  return affected * 2 < nodes.length || (isHang && affected === 1 && nodes.length === 2);
 }
 
 function isActive(node: Node | undefined, kind: ConditionKind): boolean {
