@@ -25,6 +25,7 @@ test.each([
     "Requests to w1 are slow or fail: the node is losing packets",
     ["describe m1 lossy=w1", "describe w2 lossy=w1", "kill w1"],
   ],
+  ["Requests to w1 are slow or fail: this node or a peer is losing packets", ["describe w1 lossy=m1", "wait 5000"]],
 ])("names the effect before the cause, even if the fault takes the node down: %s", (title, commands) => {
   const runner = new ScenarioRunner({ fullReconcileMaxTasks: 0, rehearse: true });
   for (const command of ["nodes w1 w2", ...commands]) runner.run(command);

@@ -1,5 +1,10 @@
 import type { Problem } from "../../../model/api/live.ts";
-import { type ConditionKind, conditionRules, getConditions } from "../../../model/node/condition.ts";
+import {
+  type ConditionKind,
+  conditionRules,
+  getConditions,
+  type NodeCondition,
+} from "../../../model/node/condition.ts";
 import { formatCondition } from "../../../model/node/condition-message.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
@@ -8,7 +13,7 @@ import { getDisabledControllers } from "../../../model/service/unsupported-limit
 import { startTimeout } from "../../../model/task/start-failure.ts";
 
 interface ConditionAdvice {
-  readonly title: (name: string) => string;
+  readonly title: (name: string, condition: NodeCondition) => string;
   readonly command: (node: Node) => string;
   /** Set if the command must run on the affected host. */
   readonly isLocal?: true;
@@ -43,7 +48,9 @@ const advice: Readonly<Record<ConditionKind, ConditionAdvice>> = {
   },
   "peer-unreachable": { title: (name) => `Node ${name} cannot reach some nodes`, command: () => "skein doctor" },
   "packet-loss": {
-    title: (name) => `Requests to ${name} are slow or fail: the node is losing packets`,
+    // Without a third node's report, either end of the link may be at fault.
+    title: (name, { state }) =>
+      `Requests to ${name} are slow or fail: ${state === "unconfirmed" ? "this node or a peer" : "the node"} is losing packets`,
     command: () => "ip -s link",
     isLocal: true,
   },
@@ -77,7 +84,7 @@ export function findConditionProblems(node: Node): readonly Problem[] {
       id: `${kind}/${node.id}`,
       level: conditionRules[kind].level,
       about: { kind: "node", id: node.id, name },
-      title: title(name),
+      title: title(name, condition),
       cause: formatCondition(node, condition) + (isLocal ? `. On ${name}, run:` : ""),
       since,
       isContinuous: true,
