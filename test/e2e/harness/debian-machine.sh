@@ -59,6 +59,8 @@ if $first_boot; then
   # shared.
   rm -rf etc/systemd/system/*.wants etc/systemd/system/*.requires etc/rc?.d/S* etc/docker/daemon.json
   rm -rf etc/default/skeind var/lib/skein etc/systemd/system/docker.service.d usr/sbin/policy-rc.d
+  # A version manager in the profile of the host's root user can delay every SSH command by a minute.
+  rm -f root/.bashrc
   for unit in systemd-sysctl systemd-modules-load systemd-remount-fs systemd-udevd systemd-udev-trigger systemd-timesyncd; do
     ln -sf /dev/null etc/systemd/system/$unit.service
   done
