@@ -377,7 +377,7 @@ describe.runIf(hasMountNamespaces)("volume moves", () => {
     const Source = `${world.cluster.directory}/uploads`;
     fs.writeFileSync(Source, "photo");
     await world.createService("photos", {}, { container: { Mounts: [{ Type: "bind", Source, Target: "/uploads" }] } });
-    await until("the report of the file", async () => (await world.copies(Source))["w1"] !== undefined);
+    await until("the file's content", async () => (await world.copies(Source))["w1"]?.Content === "data");
     const refusal = { State: "failed", Error: expect.stringContaining("skein.volume-ignore=/uploads") };
     const untilCleanedUp = () =>
       until("the cleanup", async () => (await world.copies("photos_data"))["w2"] === undefined);
