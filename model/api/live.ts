@@ -128,7 +128,10 @@ export interface Problem {
   /** Stays the same for as long as the problem lasts. */
   readonly id: string;
   readonly level: "error" | "warning";
-  readonly about: { readonly kind: "service" | "node" | "swarm"; readonly id: string; readonly name: string };
+  /** The ID of a stack is its name. */
+  readonly about: { readonly kind: "service" | "stack" | "node" | "swarm"; readonly id: string; readonly name: string };
+  /** The volumes that have the problem too, by name or by the template in their mount. */
+  readonly volumes?: readonly string[] | undefined;
   readonly title: string;
   readonly cause: string;
   readonly since: Instant;

@@ -3,7 +3,7 @@ import { Link, useLocation } from "wouter";
 import type { LiveNode, LiveService, Problem } from "../../../../../model/api/live.ts";
 import { callApi } from "../../data/api.ts";
 import { useClusterSelector } from "../../data/live.ts";
-import { getNodePath, getServicePath, getVolumePath } from "../../data/navigation.ts";
+import { getNodePath, getServicePath, getStackPath, getVolumePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
 import { Action } from "../action.tsx";
 import { updateNode } from "../node/node-update.ts";
@@ -18,6 +18,7 @@ interface LinkTarget {
 /** Returns the page of the object that has the problem. */
 export function getProblemTarget({ id, about }: Problem): LinkTarget {
   if (about.kind === "service") return { label: "View service", href: getServicePath(about) };
+  if (about.kind === "stack") return { label: "View stack", href: getStackPath(about.name) };
   if (about.kind === "node") return { label: "View node", href: getNodePath(about) };
   if (about.name === "access") return { label: "View access", href: "/access" };
   return getTopicTarget(id) ?? { label: "View nodes", href: "/nodes" };

@@ -2,38 +2,38 @@ import { ChevronRight, CircleX, TriangleAlert } from "lucide-react";
 import { lazy, type ReactNode, useId, useState } from "react";
 import { Link } from "wouter";
 import type { Problem } from "../../../../../model/api/live.ts";
-import { type Cluster, useCluster } from "../../data/live.ts";
+import { type ProblemSubject, useProblems } from "../../data/problems.ts";
 import { LazyBoundary } from "../boundary.tsx";
-import { CommandLine, RelativeTime } from "../common.tsx";
+import { Badge, CommandLine, RelativeTime } from "../common.tsx";
 import { pluralize } from "../format.ts";
 import { getProblemTarget, ProblemAction } from "./problem-action.tsx";
 import "./problems.css";
 
 const LogTail = lazy(async () => ({ default: (await import("./log-tail.tsx")).LogTail }));
 
-/** Lists the current problems, or only the problems of the objects whose IDs are in `about`. Renders nothing if there are none. */
-export function Problems({ about }: { readonly about?: string | readonly string[] }): ReactNode {
-  const cluster = useCluster();
-  const all = [...getNoLeaderProblems(cluster), ...cluster.problems];
-  const ids = new Set([about].flat());
-  const problems = all.filter((problem) => about === undefined || ids.has(problem.about.id));
+/** Lists the problems of an object, or of the whole cluster. Renders nothing if there are none. */
+export function Problems({ about }: { readonly about?: ProblemSubject }): ReactNode {
+  const problems = useProblems(about) ?? [];
   return problems.length === 0 ? undefined : <ProblemList problems={problems} />;
 }
 
-/** Returns the "no leader" problem. It is created in the browser, because the cluster state cannot record it. */
-function getNoLeaderProblems({ leaderless }: Cluster): readonly Problem[] {
-  if (leaderless === undefined) return [];
-  return [
-    {
-      id: "leader",
-      level: "error",
-      about: { kind: "swarm", id: "", name: "managers" },
-      title: "The cluster has no leader, so this page may be out of date",
-      cause: `${leaderless.reason} On each manager, run:`,
-      since: leaderless.since,
-      command: "systemctl status skeind",
-    },
-  ];
+/** Shows the number of an object's problems, linked to the page that repairs the worst. Without any, shows `children`. */
+export function ProblemBadge({
+  about,
+  children,
+}: {
+  readonly about: ProblemSubject;
+  readonly children?: ReactNode;
+}): ReactNode {
+  const problems = useProblems(about);
+  const [worst] = problems ?? [];
+  if (problems === undefined || worst === undefined) return problems && children;
+  const isError = worst.level === "error";
+  return (
+    <Link className="problem-badge" href={getProblemTarget(worst).href} title={`${worst.title}: ${worst.cause}`}>
+      <Badge tone={isError ? "bad" : "busy"}>{pluralize(problems.length, isError ? "problem" : "warning")}</Badge>
+    </Link>
+  );
 }
 
 const maxVisibleProblems = 6;
