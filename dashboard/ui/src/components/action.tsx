@@ -6,6 +6,7 @@ import { CommandLine } from "./common.tsx";
 import { Dialog } from "./ui/dialog.tsx";
 import { DialogButton } from "./ui/dialog-button.tsx";
 import { Form } from "./ui/form.tsx";
+import { FormError } from "./ui/rejection.tsx";
 
 interface ActionProps {
   readonly label: string;
@@ -70,14 +71,10 @@ export function ActionDialog(props: ActionProps & { readonly onClose: () => void
   };
   return (
     <Dialog title={title} description={description} size={props.size} onClose={close}>
-      <Form onSubmit={() => void submit()}>
+      <Form error={error} onSubmit={() => void submit()}>
         {children}
         <CommandLine text={command} />
-        {error !== "" && (
-          <p className="said error" role="alert">
-            {error}
-          </p>
-        )}
+        <FormError />
         {isBusy && isOffline && (
           <p className="error warning" role="status">
             Waiting for a manager. The request is retried for up to 30 seconds, unless you cancel it.

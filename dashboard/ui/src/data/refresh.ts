@@ -1,5 +1,6 @@
 import { useState, useSyncExternalStore } from "react";
 import { callApi, type RequestOptions } from "./api.ts";
+import { toSentence } from "./error-text.ts";
 import { setNotice } from "./notice.ts";
 import type { FetchState } from "./use-fetch.ts";
 import { usePolling } from "./use-polling.ts";
@@ -30,7 +31,7 @@ export async function sendChange(path: string, { knownWarnings = [], ...options 
       ...options,
     });
     const warnings = response?.Warnings?.filter((warning) => !knownWarnings.includes(warning)) ?? [];
-    if (warnings.length > 0) setNotice(`Warning: ${warnings.join("; ")}`);
+    if (warnings.length > 0) setNotice(`Warning: ${warnings.map(toSentence).join(" ")}`);
   } finally {
     // Refetch even if the request failed or was cancelled, because it may still have been applied.
     changeCount += 1;

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "react";
-import { getErrorMessage } from "../../../../base/error.ts";
 import { ApiResponseError, callApi } from "./api.ts";
+import { describeError } from "./error-text.ts";
 import { useClusterSelector } from "./live.ts";
 
 export interface FetchState<Data> {
@@ -46,7 +46,7 @@ export function useFetch<Data>(path: string, version: unknown = ""): FetchState<
       (data) => finish({ data }),
       (error: unknown) =>
         finish({
-          error: getErrorMessage(error),
+          error: describeError(error),
           isNotFound: error instanceof ApiResponseError && error.status === 404,
         }),
     );

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "react";
-import { getErrorMessage } from "../../../../base/error.ts";
 import { hasAppliedChanges } from "./api.ts";
+import { describeError } from "./error-text.ts";
 import { setNotice } from "./notice.ts";
 
 interface Operation {
@@ -42,8 +42,8 @@ export function useOperation(name: string): Operation {
       return true;
     } catch (reason) {
       if (signal.aborted) setNotice(describeCancellation(name, signal));
-      else if (isMounted.current) setError(getErrorMessage(reason));
-      else setNotice(`"${name}" failed: ${getErrorMessage(reason)}`);
+      else if (isMounted.current) setError(describeError(reason));
+      else setNotice(`"${name}" failed: ${describeError(reason)}`);
       return false;
     } finally {
       running.current = undefined;

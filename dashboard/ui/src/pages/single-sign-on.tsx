@@ -1,11 +1,11 @@
 import { type ReactNode, useEffect, useState } from "react";
-import { getErrorMessage } from "../../../../base/error.ts";
 import { loginPath } from "../../../../client/authorization.ts";
 import type { LoginOptions } from "../../../../model/api/login.ts";
 import { callApi } from "../data/api.ts";
+import { describeError } from "../data/error-text.ts";
 import { callbackPath, finishSingleSignOn, type SignInFailure, startSingleSignOn } from "../data/single-sign-on.ts";
 
-const toFailure = (error: unknown): SignInFailure => ({ message: getErrorMessage(error) });
+const toFailure = (error: unknown): SignInFailure => ({ message: describeError(error) });
 
 /** Set if the provider has redirected to this page. The code is valid only once, so it is redeemed outside React. */
 const callback = location.pathname === callbackPath ? finishSingleSignOn().catch(toFailure) : undefined;

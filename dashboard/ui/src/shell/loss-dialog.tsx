@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { Callout } from "../components/resource/callout.tsx";
 import { Dialog } from "../components/ui/dialog.tsx";
+import { toSentence } from "../data/error-text.ts";
 import { useLossPrompt } from "../data/gate.ts";
 
 /** Asks before any write of the dashboard causes a loss. It is the equivalent of the CLI's prompt. */
@@ -17,7 +18,7 @@ export function LossDialog(): ReactNode {
     >
       {losses.map(({ Message }) => (
         <Callout key={Message} level="blocked">
-          {Message}
+          {toSentence(Message)}
         </Callout>
       ))}
       <menu>

@@ -1,9 +1,9 @@
 import { type ReactNode, useEffect, useState } from "react";
-import { getErrorMessage } from "../../../../../base/error.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { BackupSummary, RunRequest, RunResponse } from "../../../../../model/backup/api.ts";
 import { callApi } from "../../data/api.ts";
 import { getSortedNodes } from "../../data/derive.ts";
+import { describeError } from "../../data/error-text.ts";
 import { useCluster } from "../../data/live.ts";
 import { sendChange } from "../../data/refresh.ts";
 import type { FetchState } from "../../data/use-fetch.ts";
@@ -202,8 +202,7 @@ function useDryRun(path: string, request: RunRequest): FetchState<RunResponse> {
     const controller = new AbortController();
     callApi<RunResponse>(path, { method: "POST", body: JSON.parse(key), signal: controller.signal }).then(
       (data) => controller.signal.aborted || setResult({ key, data, error: "" }),
-      (error: unknown) =>
-        controller.signal.aborted || setResult({ key, data: undefined, error: getErrorMessage(error) }),
+      (error: unknown) => controller.signal.aborted || setResult({ key, data: undefined, error: describeError(error) }),
     );
     return () => controller.abort();
   }, [path, key]);

@@ -1,8 +1,8 @@
 import { type ReactNode, useState } from "react";
-import { getErrorMessage } from "../../../../../base/error.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { BackupList, BackupSummary } from "../../../../../model/backup/api.ts";
 import { callApi } from "../../data/api.ts";
+import { describeError } from "../../data/error-text.ts";
 import { CommandLine } from "../common.tsx";
 import { Dialog } from "../ui/dialog.tsx";
 import { Form, TextField } from "../ui/form.tsx";
@@ -35,7 +35,7 @@ export function RestoreFromDialog({ service, target, getKind, onClose }: Restore
       const reason = warnings[0] ?? `Target ${target} has no backups of ${name}.`;
       setResult(backups.length > 0 ? { backups, warnings } : { error: reason });
     } catch (error) {
-      setResult({ error: getErrorMessage(error) });
+      setResult({ error: describeError(error) });
     }
   };
   const { backups = [], warnings = [], error, isBusy = false } = result;

@@ -10,7 +10,6 @@ import { ContentFields } from "./content-fields.tsx";
 import { useIdentity } from "./identity-fields.tsx";
 import { formatLabelFlags, LabelFields, type LabelRow, toLabels } from "./label-fields.tsx";
 import type { FileKind } from "./usage.ts";
-import { useRejection } from "./use-rejection.ts";
 
 /** Unlike Docker's stack label, this label does not cause `stack rm` or `stack deploy --prune` to remove the object. */
 const ownerLabel = "skein.stack";
@@ -28,22 +27,16 @@ export function CreateFileDialog({
   readonly onClose: () => void;
 }): ReactNode {
   const [, navigate] = useLocation();
-  const rejection = useRejection("name", /already exists|names must begin/);
   const stackHint = `Makes the ${kind} available to users who have access to the stack. Declare it as external in the compose file.`;
-  const { name, stack, fields } = useIdentity(kind, stackHint, rejection);
+  const { name, stack, fields } = useIdentity(kind, stackHint);
   const [content, setContent] = useState(createContent);
   const [rows, setRows] = useState<readonly LabelRow[]>([]);
   const Labels = { ...toLabels(rows), ...(stack !== "" && { [ownerLabel]: stack }) };
   const command = [`skein ${kind} create`, ...formatLabelFlags(Labels), quoteShellArgument(name || "NAME")].join(" ");
   const run = async (signal: AbortSignal): Promise<void> => {
     const body = { Name: name, Labels, Data: encodeContent(content) };
-    try {
-      const { ID } = await callApi<{ readonly ID: string }>(`/${kind}s/create`, { method: "POST", body, signal });
-      navigate(getResourcePath(kind, { id: ID, name }));
-    } catch (error) {
-      rejection.capture(error, name);
-      throw error;
-    }
+    const { ID } = await callApi<{ readonly ID: string }>(`/${kind}s/create`, { method: "POST", body, signal });
+    navigate(getResourcePath(kind, { id: ID, name }));
   };
   return (
     <ActionDialog

@@ -10,14 +10,12 @@ import { quoteShellArgument } from "../format.ts";
 import { CheckboxField, TextField } from "../ui/form.tsx";
 import { useIdentity } from "./identity-fields.tsx";
 import { formatLabelFlags, LabelFields, type LabelRow, toLabels } from "./label-fields.tsx";
-import { useRejection } from "./use-rejection.ts";
 
 export function CreateNetworkDialog({ onClose }: { readonly onClose: () => void }): ReactNode {
   const [, navigate] = useLocation();
-  const nameRejection = useRejection("name", /already exists|names must begin|pre-defined network/);
-  const subnetRejection = useRejection("subnet", /subnet \d|Pool overlaps|CIDR/);
-  const stackHint = "The network is removed with the stack. A deploy with --prune also removes it if it is unused.";
-  const { name, stack, fields } = useIdentity("network", stackHint, nameRejection);
+  const stackHint =
+    "The network is removed with the stack. A deploy that removes unused services also removes an unused network.";
+  const { name, stack, fields } = useIdentity("network", stackHint);
   const [subnetInput, setSubnet] = useState("");
   const [Attachable, setAttachable] = useState(false);
   const [Internal, setInternal] = useState(false);
@@ -38,14 +36,8 @@ export function CreateNetworkDialog({ onClose }: { readonly onClose: () => void 
     const IPAM = { Driver: "default", Config: subnet === "" ? [] : [{ Subnet: subnet }] };
     const Options = isEncrypted ? { encrypted: "" } : {};
     const body = { Name: name, Driver: "overlay", IPAM, Attachable, Internal, Options, Labels };
-    try {
-      const { Id } = await callApi<NetworkCreateResponse>("/networks/create", { method: "POST", body, signal });
-      navigate(getResourcePath("network", { id: Id, name }));
-    } catch (error) {
-      nameRejection.capture(error, name);
-      subnetRejection.capture(error, subnet);
-      throw error;
-    }
+    const { Id } = await callApi<NetworkCreateResponse>("/networks/create", { method: "POST", body, signal });
+    navigate(getResourcePath("network", { id: Id, name }));
   };
   const isWellFormed = subnet === "" || isSubnet(subnet);
   return (
@@ -57,12 +49,12 @@ export function CreateNetworkDialog({ onClose }: { readonly onClose: () => void 
     >
       {fields}
       <TextField
-        ref={subnetRejection.ref}
+        rejects={/subnet \d|Pool overlaps|CIDR/i}
         label="Subnet"
         placeholder="Automatic"
         value={subnetInput}
         set={setSubnet}
-        error={isWellFormed ? subnetRejection.getError(subnet) : "Enter an IPv4 subnet such as 10.9.0.0/24."}
+        error={isWellFormed ? "" : "Enter an IPv4 subnet such as 10.9.0.0/24."}
       />
       <CheckboxField
         label="Attachable"

@@ -5,7 +5,6 @@ import { getStackNames } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
 import { SelectField, TextField } from "../ui/form.tsx";
 import { hasStackPrefix, type ResourceKind } from "./usage.ts";
-import type { FieldRejection } from "./use-rejection.ts";
 
 interface Identity {
   readonly name: string;
@@ -14,7 +13,7 @@ interface Identity {
 }
 
 /** Provides the name and stack fields of a new network, secret or config. */
-export function useIdentity(kind: ResourceKind, stackHint: string, rejection: FieldRejection): Identity {
+export function useIdentity(kind: ResourceKind, stackHint: string): Identity {
   const cluster = useCluster();
   const ownStacks = cluster.caller?.stacks;
   const [name, setName] = useState("");
@@ -31,13 +30,13 @@ export function useIdentity(kind: ResourceKind, stackHint: string, rejection: Fi
         : 'Use up to 64 letters, digits, "-", "_" and ".". Start and end with a letter or digit.';
     if (takenNames.includes(name.toLowerCase())) return `A ${kind} with this name already exists.`;
     if (ownStacks !== undefined && !hasStackPrefix(name, stack)) return `The name must start with "${stack}_".`;
-    return rejection.getError(name);
+    return "";
   };
   const stackProps = { label: "Stack", hint: stackHint, value: stack, set: setStack };
   const fields = (
     <>
       <TextField
-        ref={rejection.ref}
+        rejects={/already exists|names must begin|pre-defined network/}
         label="Name"
         placeholder={ownStacks === undefined ? undefined : `${stack}_`}
         value={name}

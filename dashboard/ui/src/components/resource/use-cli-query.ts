@@ -1,7 +1,7 @@
 import { useEffect, useEffectEvent, useState } from "react";
-import { getErrorMessage } from "../../../../../base/error.ts";
 import type { ClientContext } from "../../../../../client/context.ts";
 import { createBrowserContext } from "../../compose/context.ts";
+import { describeError } from "../../data/error-text.ts";
 import type { FetchState } from "../../data/use-fetch.ts";
 
 /** Runs a read-only function of the CLI once, when the component mounts. */
@@ -12,7 +12,7 @@ export function useCliQuery<Data>(query: (context: ClientContext) => Promise<Dat
     const controller = new AbortController();
     run(createBrowserContext(undefined, controller.signal)).then(
       (data) => setState({ data, error: "" }),
-      (error: unknown) => controller.signal.aborted || setState({ data: undefined, error: getErrorMessage(error) }),
+      (error: unknown) => controller.signal.aborted || setState({ data: undefined, error: describeError(error) }),
     );
     return () => controller.abort();
   }, []);

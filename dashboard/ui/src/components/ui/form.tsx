@@ -1,15 +1,18 @@
 import { Control, Field, Label, Message, Root, ValidityState } from "@radix-ui/react-form";
 import { Plus, Trash2 } from "lucide-react";
 import { type ComponentProps, type ReactElement, type ReactNode, useEffect, useId, useRef, useState } from "react";
+import { RejectionProvider, useFieldRejection } from "./rejection.tsx";
 
 /* Form fields with labels, hints and inline errors. Every field must be inside a `Form`, which `Action` provides. */
 
 interface FormProps extends Omit<ComponentProps<"form">, "onSubmit"> {
   /** Called only if every field is valid. */
   readonly onSubmit?: () => void;
+  /** The error of the last submission. The first field that `rejects` it shows it, or else `FormError` does. */
+  readonly error?: string;
 }
 
-export function Form({ onSubmit, className = "fields", ...form }: FormProps): ReactNode {
+export function Form({ onSubmit, error = "", className = "fields", children, ...form }: FormProps): ReactNode {
   return (
     <Root
       {...form}
@@ -21,7 +24,9 @@ export function Form({ onSubmit, className = "fields", ...form }: FormProps): Re
         event.stopPropagation();
         if (reportErrors(event.currentTarget)) onSubmit?.();
       }}
-    />
+    >
+      <RejectionProvider message={error}>{children}</RejectionProvider>
+    </Root>
   );
 }
 
@@ -40,6 +45,8 @@ interface FrameProps {
   readonly hint?: ReactNode;
   /** Blocks submission. The message appears once the user has left the field or has tried to submit the form. */
   readonly error?: string | undefined;
+  /** Matches the managers' errors that are about this field. */
+  readonly rejects?: RegExp | undefined;
   /** Hides the label visually. Screen readers still announce it. */
   readonly isLabelHidden?: boolean | undefined;
 }
@@ -54,9 +61,9 @@ type NativeProps<Tag extends "input" | "select" | "textarea"> = Omit<ComponentPr
 const noAutocorrectProps = { autoComplete: "off", autoCapitalize: "off", spellCheck: false } as const;
 
 export function TextField(props: ValueProps<string> & NativeProps<"input">): ReactNode {
-  const { label, hint, error, isLabelHidden, set, ...input } = props;
+  const { label, hint, error, rejects, isLabelHidden, set, ...input } = props;
   return (
-    <FieldFrame {...{ label, hint, error, isLabelHidden }}>
+    <FieldFrame {...{ label, hint, error, rejects, isLabelHidden }}>
       <input {...noAutocorrectProps} {...input} onChange={({ target }) => set(target.value)} />
     </FieldFrame>
   );
@@ -68,9 +75,9 @@ export function NumberField(props: ValueProps<string> & NativeProps<"input">): R
 }
 
 export function TextAreaField(props: ValueProps<string> & NativeProps<"textarea">): ReactNode {
-  const { label, hint, error, isLabelHidden, set, ...textarea } = props;
+  const { label, hint, error, rejects, isLabelHidden, set, ...textarea } = props;
   return (
-    <FieldFrame {...{ label, hint, error, isLabelHidden }}>
+    <FieldFrame {...{ label, hint, error, rejects, isLabelHidden }}>
       <textarea rows={5} {...noAutocorrectProps} {...textarea} onChange={({ target }) => set(target.value)} />
     </FieldFrame>
   );
@@ -81,10 +88,10 @@ interface SelectProps<Value extends string> extends ValueProps<Value> {
 }
 
 export function SelectField<Value extends string>(props: SelectProps<Value> & NativeProps<"select">): ReactNode {
-  const { label, hint, error, isLabelHidden, set, options, ...select } = props;
+  const { label, hint, error, rejects, isLabelHidden, set, options, ...select } = props;
   const items = options.map((option) => (typeof option === "string" ? { value: option, label: option } : option));
   return (
-    <FieldFrame {...{ label, hint, error, isLabelHidden }}>
+    <FieldFrame {...{ label, hint, error, rejects, isLabelHidden }}>
       {/* The cast is safe, because the element offers only the given options. */}
       <select {...select} onChange={({ target }) => set(target.value as Value)}>
         {items.map((item) => (
@@ -98,9 +105,9 @@ export function SelectField<Value extends string>(props: SelectProps<Value> & Na
 }
 
 export function CheckboxField(props: ValueProps<boolean> & NativeProps<"input">): ReactNode {
-  const { label, hint, error, isLabelHidden, set, value, ...input } = props;
+  const { label, hint, error, rejects, isLabelHidden, set, value, ...input } = props;
   return (
-    <FieldFrame {...{ label, hint, error, isLabelHidden }} className="field checkbox">
+    <FieldFrame {...{ label, hint, error, rejects, isLabelHidden }} className="field checkbox">
       <input type="checkbox" {...input} checked={value} onChange={({ target }) => set(target.checked)} />
     </FieldFrame>
   );
@@ -112,15 +119,16 @@ function isButtonPressed(): boolean {
 }
 
 function FieldFrame(props: FrameProps & { readonly className?: string; readonly children: ReactElement }): ReactNode {
-  const { label, hint, error = "", isLabelHidden, className = "field", children } = props;
+  const { label, hint, error = "", rejects, isLabelHidden, className = "field", children } = props;
   const name = useId();
   const control = useRef<HTMLInputElement>(null);
   const [isTouched, setTouched] = useState(false);
+  const { rejection, dismiss } = useFieldRejection(rejects, control);
   // This runs after every render, because Radix clears the custom validity whenever the value changes.
   useEffect(() => control.current?.setCustomValidity(error));
   const renderControl = (validity: globalThis.ValidityState | undefined): ReactNode => {
     const browserError = validity?.valid === false && !validity.customError ? control.current?.validationMessage : "";
-    const message = (isTouched && error) || browserError || "";
+    const message = (isTouched && error) || browserError || rejection;
     return (
       <>
         <Control
@@ -131,10 +139,15 @@ function FieldFrame(props: FrameProps & { readonly className?: string; readonly 
           aria-describedby={hint === undefined ? undefined : `${name}hint`}
           onBlur={({ target }) => target.value !== "" && !isButtonPressed() && setTouched(true)}
           onInvalid={() => setTouched(true)}
+          onInput={dismiss}
         >
           {children}
         </Control>
-        {message !== "" && <Message className="field-error">{message}</Message>}
+        {message !== "" && (
+          <Message className="field-error" role={message === rejection ? "alert" : undefined}>
+            {message}
+          </Message>
+        )}
       </>
     );
   };
