@@ -138,6 +138,10 @@ export interface ComposeEngine {
   stop(containerId: string, waitSignal: AbortSignal): Promise<void>;
   /** Does nothing if the container is running. */
   start(containerId: string, waitSignal: AbortSignal): Promise<void>;
+  /** Makes every start of the stopped container fail, with an error that names the stack. */
+  blockStart(containerId: string, stack: string): Promise<void>;
+  /** Does nothing if the container is not blocked. */
+  allowStart(containerId: string): Promise<void>;
 }
 
 export interface Pause {

@@ -181,25 +181,33 @@ describe.each(projects)("project $name", (project) => {
     await resetPolicy(project);
   });
 
-  test.each(["--no-recreate", "--force-recreate"])(
-    "kills the containers of a docker compose up %s on the stack's data",
-    async (flag) => {
-      await skein("m1", ...getDeployArgs(project, "--yes"));
-      await tryCompose(project, "up", "-d", flag);
-      await eventually("the kills", async () => (await listRunning(project, "Compose")).length === 0);
-      const format = "{{.State.ExitCode}} {{.State.StartedAt}} {{.State.FinishedAt}}";
-      const [code, from = "", to = ""] = (
-        await engine(project.host, "inspect", "-f", format, `${project.name}-db-1`)
-      ).split(" ");
-      console.log(`${project.name}: the second database ran for ${Date.parse(to) - Date.parse(from)} ms`);
-      expect(code).toBe("137");
-      await eventually("the restart policy", async () => (await readPolicy(project)) !== "always");
-      await expectServedBy(project, "Skein");
-      await moveBack(project);
-      await expectServedBy(project, "Compose");
-      await resetPolicy(project);
-    },
-  );
+  test("blocks docker compose up on the stack's data, and kills the containers that Compose recreates", async () => {
+    const inspect = (format: string): Promise<string> =>
+      engine(project.host, "inspect", "-f", format, `${project.name}-db-1`);
+    const expectBlocked = async (...command: readonly string[]): Promise<void> => {
+      const startedAt = await inspect("{{.State.StartedAt}}");
+      const { code, stderr } = await tryCompose(project, ...command);
+      expect([code, stderr]).toEqual([1, expect.stringContaining(`blocked-by-skein-stack-${project.stack}`)]);
+      expect(await inspect("{{.State.StartedAt}}")).toBe(startedAt);
+    };
+    await skein("m1", ...getDeployArgs(project, "--yes"));
+    for (const command of [["up", "-d"], ["start"], ["restart", "db"]]) await expectBlocked(...command);
+
+    await tryCompose(project, "up", "-d", "--force-recreate");
+    await eventually("the kills", async () => (await listRunning(project, "Compose")).length === 0);
+    const [code, from = "", to = ""] = (
+      await inspect("{{.State.ExitCode}} {{.State.StartedAt}} {{.State.FinishedAt}}")
+    ).split(" ");
+    console.log(`${project.name}: the second database ran for ${Date.parse(to) - Date.parse(from)} ms`);
+    expect(code).toBe("137");
+    await eventually("the block", async () => (await inspect("{{.NetworkSettings.Networks}}")).includes("blocked"));
+    expect(await readPolicy(project)).not.toBe("always");
+    await expectBlocked("up", "-d");
+    await expectServedBy(project, "Skein");
+    await moveBack(project);
+    await expectServedBy(project, "Compose");
+    await resetPolicy(project);
+  });
 
   test("starts Compose's containers again if the deploy fails", async () => {
     const broken = `${directory}/broken.yaml`;

@@ -17,6 +17,12 @@ import type { InspectResponse, ListResponse, VolumeResponse } from "./responses.
 /** An image that Compose has built has the project's label too, and passes it on to every container. */
 const containerFilter = [label.project, label.configHash, `${label.oneOff}=False`];
 
+/**
+ * The engine has no lock for a container. But it connects a stopped container to a network that does not exist, and then
+ * refuses each start with "network NAME not found".
+ */
+const blockPrefix = "blocked-by-skein-stack-";
+
 interface ProcessConfig {
   readonly Env?: readonly string[] | null;
   readonly Cmd?: readonly string[] | null;
@@ -29,6 +35,7 @@ type Inspection = InspectResponse & {
   readonly Config: ProcessConfig & { readonly Image: string };
   readonly HostConfig: { readonly RestartPolicy?: { readonly Name?: string; readonly MaximumRetryCount?: number } };
   readonly NetworkSettings?: {
+    readonly Networks?: object | null;
     readonly Ports?: Readonly<
       Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>
     > | null;
@@ -176,6 +183,25 @@ export class DockerComposeEngine implements ComposeEngine {
 
   async start(containerId: string, signal: AbortSignal): Promise<void> {
     await this.#http.call({ method: "POST", path: `/containers/${containerId}/start`, keepWaiting: signal });
+  }
+
+  async blockStart(containerId: string, stack: string): Promise<void> {
+    // A container in the network namespace of another container has no networks, and cannot get any.
+    if ((await this.#listNetworks(containerId)).length === 0) return;
+    const body = { Container: containerId };
+    await this.#http.call({ method: "POST", path: `/networks/${blockPrefix}${stack}/connect`, body });
+  }
+
+  async allowStart(containerId: string): Promise<void> {
+    const body = { Container: containerId, Force: true };
+    for (const name of await this.#listNetworks(containerId))
+      if (name.startsWith(blockPrefix))
+        await this.#http.call({ method: "POST", path: `/networks/${name}/disconnect`, body });
+  }
+
+  async #listNetworks(containerId: string): Promise<readonly string[]> {
+    const found = await this.#find<Inspection>(`/containers/${containerId}/json`);
+    return Object.keys(found?.NetworkSettings?.Networks ?? {});
   }
 }
 

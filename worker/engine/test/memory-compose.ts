@@ -8,6 +8,7 @@ export class MemoryComposeEngine implements ComposeEngine {
   unusedVolumes: readonly UnusedComposeVolume[] = [];
   /** Called before a container starts or stops. It can delay the call, or make it fail. */
   beforeCall: (call: string) => Promise<void> | void = () => undefined;
+  readonly blocked = new Set<string>();
   readonly #calls: string[];
 
   constructor(calls: string[]) {
@@ -47,11 +48,21 @@ export class MemoryComposeEngine implements ComposeEngine {
     return this.#setRunning(containerId, true);
   }
 
+  async blockStart(containerId: string): Promise<void> {
+    if (this.#require(containerId).isRunning) throw new EngineError("absent", "network not found");
+    this.blocked.add(containerId);
+  }
+
+  async allowStart(containerId: string): Promise<void> {
+    this.blocked.delete(containerId);
+  }
+
   async #setRunning(id: string, isRunning: boolean): Promise<void> {
     const container = this.#require(id);
     if (container.isRunning === isRunning) return;
     const call = `${isRunning ? "start" : "stop"} ${container.name}`;
     await this.beforeCall(call);
+    if (isRunning && this.blocked.has(id)) throw new EngineError("absent", "network not found");
     this.update(id, { isRunning });
     this.#calls.push(call);
   }

@@ -27,7 +27,7 @@ const health = { pollMs: 200, timeoutMs: 120_000 } as const;
 export function runOperation(host: FeatureHost, operation: TakeoverOperation): Promise<Failures> {
   const { stack, project } = operation;
   if (operation.kind === "prepare") return prepare(host, stack, project, operation.tasks);
-  return operation.kind === "stop" ? stop(host, project) : giveBack(host, stack, project, operation.kind);
+  return operation.kind === "stop" ? stop(host, stack, project) : giveBack(host, stack, project, operation.kind);
 }
 
 async function prepare(
@@ -72,7 +72,7 @@ async function checkMounts({ engine }: FeatureHost, project: ComposeProject, tas
   return failures;
 }
 
-async function stop(host: FeatureHost, project: ComposeProject): Promise<Failures> {
+async function stop(host: FeatureHost, stack: string, project: ComposeProject): Promise<Failures> {
   const { compose } = host.engine;
   const current = await listContainers(host, project);
   const added = current.filter(({ id }) => !project.containers.some((known) => known.id === id));
@@ -90,7 +90,12 @@ async function stop(host: FeatureHost, project: ComposeProject): Promise<Failure
   return await runInOrder(
     containers,
     (container, other) => other.dependsOn.some(({ service }) => service === container.service),
-    ({ id, name }) => attempt(host, `stop container ${name}`, () => compose.stop(id, host.signal)),
+    ({ id, name, mounts }) =>
+      attempt(host, `stop container ${name}`, async () => {
+        await compose.stop(id, host.signal);
+        // A cron job or a systemd unit may still run `docker compose up`, which would start a second writer.
+        if (mounts.some(({ isWritable }) => isWritable)) await compose.blockStart(id, stack);
+      }),
   );
 }
 
@@ -108,7 +113,11 @@ async function giveBack(
   const remaining = project.containers.filter(exists);
   // Skein would otherwise delete these volumes after seven days.
   for (const { source } of project.containers.flatMap(listAnonymousMounts)) await engine.volumeStore.untrack(source);
-  const failures = await collect(remaining, (container) =>
+  // This includes the containers that Compose has recreated since the takeover.
+  const blocked = await collect(current, ({ id, name }) =>
+    attempt(host, `unblock container ${name}`, () => engine.compose.allowStart(id)),
+  );
+  const unrestored = await collect(remaining, (container) =>
     attempt(host, `restore the restart policy of container ${container.name}`, () =>
       engine.compose.setRestartPolicy(
         container.id,
@@ -116,6 +125,7 @@ async function giveBack(
       ),
     ),
   );
+  const failures = [...blocked, ...unrestored];
   if (kind === "release") return failures;
   const stopped = project.containers.filter(({ isRunning }) => isRunning);
   const isReplaced = ({ name }: ComposeContainer): boolean => current.some((other) => other.name === name);

@@ -36,7 +36,10 @@ async function startContainer(options: Partial<typeof defaults>): Promise<readon
     inspect: async (id: string) => ({ mounts: [id === "task" ? own : { ...own, volume, isWritable }] }),
     signal: async (id: string, signal: string) => calls.push(`${signal} ${id}`),
     compose: {
-      listProjects: async () => [{ containers: [{ id: "compose", name: "shop-db-1", restartPolicy: "always" }] }],
+      listProjects: async () => [
+        { name: "shop", containers: [{ id: "compose", name: "shop-db-1", restartPolicy: "always" }] },
+      ],
+      blockStart: async (id: string, stack: string) => calls.push(`${stack} blocks ${id}`),
       setRestartPolicy: async (id: string, policy: string) => calls.push(`${policy} ${id}`),
     },
   };
@@ -68,6 +71,7 @@ test.each([
     "SIGKILL compose",
     expect.stringContaining("killed a container of Docker Compose"),
     "unless-stopped compose",
+    ...("takenOver" in options ? ["store blocks compose"] : []),
   ]);
 });
 

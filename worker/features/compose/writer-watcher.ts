@@ -3,7 +3,7 @@ import { getErrorMessage } from "../../../base/error.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { composeLabel } from "../../../model/labels/compose.ts";
 import { volumeSharingLabel } from "../../../model/labels/volume-sharing.ts";
-import { toDormantPolicy, toServiceKey } from "../../../model/stack/compose-takeover.ts";
+import { type ComposeContainer, toDormantPolicy, toServiceKey } from "../../../model/stack/compose-takeover.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerEvent } from "../../engine/engine.ts";
 import type { TaskRecord } from "../../io/executor/task-record.ts";
@@ -12,8 +12,8 @@ import { findSharedData } from "../../io/volumes/writers.ts";
 import { label } from "../../naming.ts";
 
 /**
- * Kills a container of Docker Compose that starts on the data of the task that has replaced it, as happens if a cron job
- * or a systemd unit still runs `docker compose up`. The engine has no way to deny that start.
+ * Kills a container of Docker Compose that starts on the data of the task that has replaced it. A takeover blocks the
+ * start of the project's containers, but `docker compose up` creates new containers if the file or an image has changed.
  */
 export class ComposeWriterWatcher {
   readonly #host: FeatureHost;
@@ -96,17 +96,21 @@ export class ComposeWriterWatcher {
     const { engine, log } = this.#host;
     // A database that shuts down cleanly writes its outdated state.
     await engine.signal(containerId, "SIGKILL");
-    const containers = (await engine.compose.listProjects()).flatMap((project) => project.containers);
-    const killed = containers.find(({ id }) => id === containerId);
+    const isKilled = ({ id }: ComposeContainer): boolean => id === containerId;
+    const project = (await engine.compose.listProjects()).find(({ containers }) => containers.some(isKilled));
+    const killed = project?.containers.find(isKilled);
     log("warn", "killed a container of Docker Compose, because a task writes to the same data", {
       container: killed?.name ?? containerId,
       service: task.serviceName,
       data,
       fix: `disable the job that runs "docker compose up", remove the stack first, or set the label ${volumeSharingLabel}=on if both may write`,
     });
+    if (project === undefined || killed === undefined) return;
     // After a reboot, the container would start first, and the task would wait for it.
-    if (killed !== undefined)
-      await engine.compose.setRestartPolicy(containerId, toDormantPolicy({ ...killed, isRunning: true }));
+    await engine.compose.setRestartPolicy(containerId, toDormantPolicy({ ...killed, isRunning: true }));
+    // Only the end of a takeover lifts the block.
+    if (task.composeProject === project.name)
+      await engine.compose.blockStart(containerId, task.serviceLabels[stackLabel] ?? "");
   }
 
   #logFailure(message: string, error: unknown): void {

@@ -21,7 +21,7 @@ export async function awaitReplacedStarts(engine: Engine, task: TaskItem): Promi
 }
 
 /**
- * Stops the containers of the Compose service that the task has replaced. They run again if a systemd unit calls
+ * Stops the containers of the Compose service that the task has replaced. They run if a systemd unit recreates them with
  * `docker compose up` at boot, before the task starts. The task is not running yet, so a clean shutdown is safe.
  */
 export async function stopReplacedContainers(
@@ -36,5 +36,6 @@ export async function stopReplacedContainers(
   for (const container of project?.containers.filter(isReplaced) ?? []) {
     await compose.setRestartPolicy(container.id, toDormantPolicy(container));
     await compose.stop(container.id, signal);
+    await compose.blockStart(container.id, serviceLabels[stackLabel] ?? "");
   }
 }
