@@ -122,9 +122,17 @@ function expectNeverBoth(): void {
   }
 }
 
-/** Makes the engine wait before the call, until the test calls `resume`. */
-function holdCall(held: string): { readonly reached: Promise<void>; readonly resume: () => void } {
+interface Hold {
+  readonly reached: Promise<void>;
+  readonly resume: () => void;
+  /** Fails the call and its retries, like an engine that is shutting down. */
+  readonly fail: () => void;
+}
+
+/** Makes the engine wait before the call. */
+function holdCall(held: string): Hold {
   const [reached, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  resumed.promise.catch(() => undefined);
   w1.engine.compose.beforeCall = (call) => {
     if (call !== held) return undefined;
     reached.resolve();
@@ -136,7 +144,8 @@ function holdCall(held: string): { readonly reached: Promise<void>; readonly res
     await engine.compose.beforeCall(`pull ${image}`);
     await pull(image, request);
   };
-  return { reached: reached.promise, resume: resumed.resolve };
+  const fail = (): void => resumed.reject(new EngineError("away", "the engine is shutting down"));
+  return { reached: reached.promise, resume: resumed.resolve, fail };
 }
 
 test("names the containers and the data, and changes nothing without a confirmation", async () => {
@@ -158,6 +167,7 @@ test.each(["shop", "store"])(
     const calls = w1.engine.calls.filter((call) => /^(pull db|stop shop-(web|db))/.test(call));
     expect(calls).toEqual([`pull db:1@${digest}`, "stop shop-web-1", "stop shop-db-1"]);
     expect([listTasks(), listTasks(m1), listCompose()]).toEqual([getTasks(stack), [], takenOver]);
+    expect([...w1.engine.compose.blocked].sort()).toEqual(["id-db", "id-web"]);
     expect(await mustRun(`stack deploy ${stack}`)).toMatch(/is unchanged|Deploying revision 2/);
     writeFile({ db, cron, web: { ...web, environment: { NEW: "1" } } });
     await mustRun(`stack deploy ${stack}`);
@@ -166,7 +176,7 @@ test.each(["shop", "store"])(
     await mustRun(`stack rm --yes ${stack}`);
     expect([listTasks(), await w1.engine.networks("skein.managed")]).toEqual([[], []]);
     expect(listCompose()).toEqual(["cron stopped no", "db stopped unless-stopped", "web stopped unless-stopped"]);
-    expect(w1.engine.volumeStore.has(anonymous)).toBe(false);
+    expect([w1.engine.volumeStore.has(anonymous), w1.engine.compose.blocked.size]).toEqual([false, 0]);
     expectNeverBoth();
 
     // Nothing stops now, so only another name needs a confirmation.
@@ -459,15 +469,17 @@ describe("returns to Compose", () => {
 });
 
 const faults = {
-  "the leader restarts": async (resume: () => void): Promise<void> => {
+  "the leader restarts": async ({ resume }: Hold): Promise<void> => {
     await m1.stop();
     resume();
     m1 = await cluster.start("m1");
   },
-  "the node reboots": async (resume: () => void): Promise<void> => {
+  "the node reboots": async ({ fail }: Hold): Promise<void> => {
+    // A call that succeeded could complete the phase before the node is down.
     const stopped = w1.stop();
-    resume();
+    fail();
     await stopped;
+    w1.engine.compose.beforeCall = () => undefined;
     w1.engine.shutDown(137);
     w1.engine.compose.reboot();
     w1.engine.startAgain();
@@ -483,7 +495,7 @@ describe.each(Object.entries(faults))("if %s", (_, inject) => {
     await mustRun("stack deploy --yes --detach shop");
     await (phase === "starting" ? until("the tasks", async () => listTasks().length === 3) : hold.reached);
     await awaitPhase(phase);
-    await inject(hold.resume);
+    await inject(hold);
     await until("the end of the takeover", async () => {
       for (const { name, state, health } of engine.containers.values())
         if (state === "running" && health === "starting") engine.setHealth(name, "healthy");
@@ -495,11 +507,11 @@ describe.each(Object.entries(faults))("if %s", (_, inject) => {
   });
 
   test("during an undo, Compose's containers run again", async () => {
-    const { reached, resume } = holdCall("start shop-db-1");
+    const hold = holdCall("start shop-db-1");
     writeFile({ db, cron, web: { ...web, healthcheck: { test: "false" } } });
     await mustRun("stack deploy --yes --detach --timeout 2s shop");
-    await reached;
-    await inject(resume);
+    await hold.reached;
+    await inject(hold);
     await awaitPhase("undone");
     expect([listTasks(), listCompose()]).toEqual([[], original]);
     expectNeverBoth();
