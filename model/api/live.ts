@@ -157,7 +157,13 @@ export interface LiveManager {
 }
 
 export type LiveLine =
-  | { readonly kind: "caller"; readonly caller: Caller; readonly version: string }
+  /** The dashboard encrypts the unsent input of this caller with `draftKey`. */
+  | {
+      readonly kind: "caller";
+      readonly caller: Caller;
+      readonly version: string;
+      readonly draftKey?: string | undefined;
+    }
   /**
    * The client must discard all stored objects. The server then sends the full state, followed by a `complete` line.
    */

@@ -14,6 +14,8 @@ export interface Cluster {
   readonly problems: readonly Problem[];
   readonly caller: Caller | undefined;
   readonly version: string;
+  /** See `DraftStore`. */
+  readonly draftKey?: string | undefined;
   /** Empty if no admin has named the cluster. */
   readonly name: string;
   readonly managers: readonly LiveManager[];
@@ -102,7 +104,12 @@ class LiveStore {
   #handleLine(line: LiveLine): void {
     switch (line.kind) {
       case "caller":
-        this.#update({ caller: line.caller, version: line.version, disconnectedSince: undefined });
+        this.#update({
+          caller: line.caller,
+          version: line.version,
+          draftKey: line.draftKey,
+          disconnectedSince: undefined,
+        });
         break;
       case "reset":
         this.#pendingTables = createEmptyTables();

@@ -17,6 +17,7 @@ import { encodeJsonLine } from "../../http/streams.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { ProblemTracker } from "../../overview/problem-tracker.ts";
 import { type SummaryTable, summaries } from "../../overview/summary.ts";
+import { deriveDraftKey } from "./draft-key.ts";
 
 /**
  * `GET /skein/v1/live`: streams a summary of the cluster followed by every change, as JSON lines. Any manager serves it
@@ -58,7 +59,8 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
     changes.add(committed);
   });
   try {
-    yield encodeJsonLine({ kind: "caller", caller, version: context.version });
+    const draftKey = deriveDraftKey(context.node.appliedRows(), caller);
+    yield encodeJsonLine({ kind: "caller", caller, version: context.version, draftKey });
     let rows: View | undefined;
     let problems = "";
     let clusterName = "";
@@ -69,7 +71,7 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
       const current = withPreviews(caller, applied);
       if (current.stacks?.join() !== caller.stacks?.join()) {
         [caller, rows] = [current, undefined];
-        yield encodeJsonLine({ kind: "caller", caller, version: context.version });
+        yield encodeJsonLine({ kind: "caller", caller, version: context.version, draftKey });
       }
       const view = applied && restrictView(caller, applied);
       // Send a full snapshot if there are too many changes or the state object was replaced. The object is replaced
