@@ -86,6 +86,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       leader: context.leader,
       credentials: context.credentials,
       connectChannel: context.connectChannel,
+      isLocked: context.isLocked,
       readMemoryOnlyItems: context.readMemoryOnlyItems,
       describe: async () => {
         const identity = context.identity();

@@ -58,7 +58,6 @@ export const managers = {
   ping: rpc("unary", "/skein.v1.Managers/Ping", v1.PingRequest, v1.PingResponse),
   forward: rpc("serverStream", "/skein.v1.Managers/Forward", v1.ForwardRequest, v1.ForwardResponse),
   readPoint: rpc("unary", "/skein.v1.Managers/ReadPoint", v1.ReadPointRequest, v1.ReadPointResponse),
-  tunnel: rpc("duplex", "/skein.v1.Managers/Tunnel", v1.TunnelPart, v1.TunnelPart),
 } as const;
 
 export const dispatcher = {
@@ -67,5 +66,4 @@ export const dispatcher = {
   attach: rpc("unary", "/skein.v1.Dispatcher/Attach", v1.AttachRequest, v1.AttachResponse),
   detach: rpc("unary", "/skein.v1.Dispatcher/Detach", v1.DetachRequest, v1.DetachResponse),
   cacheImage: rpc("unary", "/skein.v1.Dispatcher/CacheImage", v1.CacheImageRequest, v1.CacheImageResponse),
-  tunnel: rpc("duplex", "/skein.v1.Dispatcher/Tunnel", v1.TunnelPart, v1.TunnelPart),
 } as const;

@@ -38,13 +38,11 @@ const expectedRules: Readonly<Record<string, CallerRule>> = {
   "/skein.v1.Managers/CompareGenerations": "rival",
   "/skein.v1.Managers/Forward": "manager",
   "/skein.v1.Managers/ReadPoint": "manager",
-  "/skein.v1.Managers/Tunnel": "manager",
   "/skein.v1.Dispatcher/Session": "node",
   "/skein.v1.Dispatcher/PublishLog": "node",
   "/skein.v1.Dispatcher/Attach": "node",
   "/skein.v1.Dispatcher/Detach": "node",
   "/skein.v1.Dispatcher/CacheImage": "node",
-  "/skein.v1.Dispatcher/Tunnel": "node",
   "/raft.Raft/Deliver": "peer",
   "/raft.Raft/Install": "peer",
 };
@@ -86,7 +84,7 @@ describe("RPC authorization", () => {
   test.each(table)("checks the caller's permission (caller $kind, RPC $path)", async ({ path, method, kind }) => {
     const status = await callAndGetStatus(method, callerKinds[kind]());
     const rule = expectedRules[path] ?? "";
-    const isSessionRpc = /Dispatcher\/(Session|PublishLog|Tunnel)$/.test(path);
+    const isSessionRpc = /Dispatcher\/(Session|PublishLog)$/.test(path);
     // A locked manager is treated as a worker for the session RPCs, and as unauthenticated for all other RPCs.
     const asLocked = isSessionRpc ? ({ locked: "worker", lockedAndRemoved: "removed" } as const) : undefined;
     const treatedAs = kind === "locked" || kind === "lockedAndRemoved" ? (asLocked?.[kind] ?? "nobody") : kind;

@@ -28,23 +28,17 @@ export const allowedCallers: Readonly<Record<string, CallerRule>> = {
   [managers.compareGenerations.path]: "rival", // The handler ignores the claim of a removed or demoted manager.
   [managers.forward.path]: "manager",
   [managers.readPoint.path]: "manager",
-  [managers.tunnel.path]: "manager",
   [dispatcher.session.path]: "node",
   [dispatcher.publishLog.path]: "node",
   [dispatcher.attach.path]: "node",
   [dispatcher.detach.path]: "node",
   [dispatcher.cacheImage.path]: "node",
-  [dispatcher.tunnel.path]: "node",
   "/raft.Raft/Deliver": "peer",
   "/raft.Raft/Install": "peer",
 };
 
 /** The RPCs that a locked manager may call. They are limited to what the tasks running on that manager need. */
-const lockedManagerRpcs: ReadonlySet<string> = new Set([
-  dispatcher.session.path,
-  dispatcher.publishLog.path,
-  dispatcher.tunnel.path,
-]);
+const lockedManagerRpcs: ReadonlySet<string> = new Set([dispatcher.session.path, dispatcher.publishLog.path]);
 
 export interface AccessOptions {
   readonly clusterId: ClusterId;

@@ -2,10 +2,12 @@ import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import * as grpc from "@grpc/grpc-js";
 import type { Clock, Random } from "../../base/clock.ts";
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage, precondition, SkeinError } from "../../base/error.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
 import type { SeedCommand } from "../../model/cluster/command.ts";
-import type { ChannelRequest } from "../../model/node/channel.ts";
+import { type ChannelRequest, engineChannel } from "../../model/node/channel.ts";
+import { getNodeName } from "../../model/node/description.ts";
+import { describeUnsupportedWork, hasOlderVersion } from "../../model/node/version.ts";
 import type { AssignmentItem } from "../../model/task/assignment.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { NotLeaderError } from "../../proto/grpc-error.ts";
@@ -18,6 +20,7 @@ import { listMemoryOnlyItems } from "../assign/local-items.ts";
 import { createAccessInterceptor } from "../authz/node-rpc.ts";
 import type { ManagerFeature } from "../features/feature.ts";
 import { loadManagerFeatures } from "../features/registry.ts";
+import { EngineConnection } from "./engine-connection.ts";
 import { FollowerReads } from "./forwarding/follower-reads.ts";
 import { leaderTimeoutMs, RequestForwarder } from "./forwarding/request-forwarder.ts";
 import { StatusChanges } from "./forwarding/status-changes.ts";
@@ -395,13 +398,17 @@ export class Manager {
   }
 
   /**
-   * Opens a tunnel through the leader to a node's Docker Engine. The stream emits "connect" once the engine responds,
-   * or fails with SkeinError UNAVAILABLE or NO_LEADER.
+   * Connects through the leader to a node's Docker Engine. The stream emits "connect" once the engine responds, or
+   * fails with SkeinError UNAVAILABLE, NO_LEADER or PRECONDITION.
    */
   engineOf(node: NodeId): Duplex {
-    const address = this.#leader === undefined ? this.#forwarder.remoteLeaderAddress() : this.#options.address;
-    if (address === undefined) throw new SkeinError("NO_LEADER", {});
-    return this.#forwarder.openTunnel(address, node);
+    const { state } = this.store;
+    const description = state.node(node)?.description;
+    return new EngineConnection(getNodeName(state, node), async (signal) => {
+      if (hasOlderVersion(description))
+        throw precondition(describeUnsupportedWork(description, "access to its containers from another node"));
+      return await this.openChannel(node, { kind: engineChannel, body: null }, signal);
+    });
   }
 
   /** Opens a channel through the leader to a handler on a node. The signal also destroys the stream. */

@@ -6,6 +6,12 @@ import type { View } from "../cluster/view.ts";
  * listening port, so both ends connect to the leader, and the leader relays the data.
  */
 
+/**
+ * The kind of channel that connects a manager to a node's Docker Engine. The node sends one byte when it has reached the
+ * engine. No other kind is open to a locked manager, whose tasks keep running.
+ */
+export const engineChannel = "engine";
+
 /** Selects the handler on the target node. The request is sent as JSON, and is limited to 64 KiB. */
 export interface ChannelRequest {
   readonly kind: string;

@@ -1,3 +1,4 @@
+import { connectChannelSocket } from "../../manager/io/rpc/channel-socket.ts";
 import { createManagerCredentials } from "../../manager/io/rpc/trust.ts";
 import type { Logger } from "../log.ts";
 import type { ContainerNetworkKeeper, StartContainerNetworkKeeper, StartWorker } from "../member/worker-handle.ts";
@@ -34,6 +35,8 @@ export async function startLockedWorker(
     managers: () => identity.managers,
     leader: undefined,
     credentials: () => channel,
+    connectChannel: (address) => connectChannelSocket(address, credentials),
+    isLocked: true,
     onDesiredRole: ignore,
     onRoots: ignore,
     onCertificateRejected: ignore,

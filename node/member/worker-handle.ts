@@ -18,11 +18,10 @@ interface WorkerContext {
   readonly leader: string | undefined;
   /** Called for every connection, because certificates are renewed while the process runs. */
   readonly credentials: () => grpc.ChannelCredentials;
-  /**
-   * Opens a connection to the manager at this address. The connection carries a node-to-node channel. Absent while the
-   * local manager is locked.
-   */
-  readonly connectChannel?: (address: string) => Socket;
+  /** Opens a connection to the manager at this address. The connection carries a node-to-node channel. */
+  readonly connectChannel: (address: string) => Socket;
+  /** Set while the local manager is waiting for its unlock key. */
+  readonly isLocked?: boolean;
   /** Returns the secrets and proxy files that the local manager has for this node. Absent on a worker. */
   readonly readMemoryOnlyItems?: (() => Promise<readonly AssignmentItem[]>) | undefined;
   /** Called with the node's desired role, as assigned by the leader. */

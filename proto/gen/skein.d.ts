@@ -2778,9 +2778,6 @@ export namespace skein {
             /** ManagerMessage managers. */
             managers?: (skein.v1.ManagerList.$Properties|null);
 
-            /** ManagerMessage tunnelRequest. */
-            tunnelRequest?: (skein.v1.TunnelRequest.$Properties|null);
-
             /** ManagerMessage question. */
             question?: (skein.v1.Question.$Properties|null);
 
@@ -2788,7 +2785,7 @@ export namespace skein {
             fragment?: (skein.v1.Fragment.$Properties|null);
 
             /** ManagerMessage kind. */
-            kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment");
+            kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"question"|"fragment");
 
             /**
              * Creates a new ManagerMessage instance using the specified properties.
@@ -2850,9 +2847,6 @@ export namespace skein {
                 /** ManagerMessage managers */
                 managers?: (skein.v1.ManagerList.$Properties|null);
 
-                /** ManagerMessage tunnelRequest */
-                tunnelRequest?: (skein.v1.TunnelRequest.$Properties|null);
-
                 /** ManagerMessage question */
                 question?: (skein.v1.Question.$Properties|null);
 
@@ -2860,7 +2854,7 @@ export namespace skein {
                 fragment?: (skein.v1.Fragment.$Properties|null);
 
                 /** ManagerMessage kind */
-                kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment");
+                kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"question"|"fragment");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2875,12 +2869,11 @@ export namespace skein {
               logRequest?: skein.v1.LogRequest.$Shape|null;
               logCancel?: skein.v1.LogCancel.$Shape|null;
               managers?: skein.v1.ManagerList.$Shape|null;
-              tunnelRequest?: skein.v1.TunnelRequest.$Shape|null;
               question?: skein.v1.Question.$Shape|null;
               fragment?: skein.v1.Fragment.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelRequest.$Shape; question?: null; fragment?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question: skein.v1.Question.$Shape; fragment?: null }|{ kind?: "fragment"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment: skein.v1.Fragment.$Shape })
+              ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; question?: null; fragment?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; question?: null; fragment?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question: skein.v1.Question.$Shape; fragment?: null }|{ kind?: "fragment"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment: skein.v1.Fragment.$Shape })
             );
         }
 
@@ -4492,168 +4485,6 @@ export namespace skein {
             type $Shape = skein.v1.CacheImageResponse.$Properties;
         }
 
-        /**
-         * Properties of a TunnelRequest.
-         * @deprecated Use skein.v1.TunnelRequest.$Properties instead.
-         */
-        interface ITunnelRequest extends skein.v1.TunnelRequest.$Properties {
-        }
-
-        /** Represents a TunnelRequest. */
-        class TunnelRequest {
-
-            /**
-             * Constructs a new TunnelRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: skein.v1.TunnelRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** TunnelRequest id. */
-            id: string;
-
-            /**
-             * Creates a new TunnelRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns TunnelRequest instance
-             */
-            static create(properties: skein.v1.TunnelRequest.$Shape): skein.v1.TunnelRequest & skein.v1.TunnelRequest.$Shape;
-            static create(properties?: skein.v1.TunnelRequest.$Properties): skein.v1.TunnelRequest;
-
-            /**
-             * Encodes the specified TunnelRequest message. Does not implicitly {@link skein.v1.TunnelRequest.verify|verify} messages.
-             * @param message TunnelRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: skein.v1.TunnelRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a TunnelRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {skein.v1.TunnelRequest & skein.v1.TunnelRequest.$Shape} TunnelRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.TunnelRequest & skein.v1.TunnelRequest.$Shape;
-
-            /**
-             * Gets the type url for TunnelRequest
-             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
-             * @returns The type url
-             */
-            static getTypeUrl(prefix?: string): string;
-        }
-
-        namespace TunnelRequest {
-
-            /** Properties of a TunnelRequest. */
-            interface $Properties {
-
-                /** TunnelRequest id */
-                id?: (string|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a TunnelRequest. */
-            type $Shape = skein.v1.TunnelRequest.$Properties;
-        }
-
-        /**
-         * Properties of a TunnelPart.
-         * @deprecated Use skein.v1.TunnelPart.$Properties instead.
-         */
-        interface ITunnelPart extends skein.v1.TunnelPart.$Properties {
-        }
-
-        /** Represents a TunnelPart. */
-        class TunnelPart {
-
-            /**
-             * Constructs a new TunnelPart.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: skein.v1.TunnelPart.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** TunnelPart id. */
-            id: string;
-
-            /** TunnelPart bytes. */
-            bytes: Uint8Array;
-
-            /** TunnelPart end. */
-            end: boolean;
-
-            /** TunnelPart error. */
-            error: string;
-
-            /**
-             * Creates a new TunnelPart instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns TunnelPart instance
-             */
-            static create(properties: skein.v1.TunnelPart.$Shape): skein.v1.TunnelPart & skein.v1.TunnelPart.$Shape;
-            static create(properties?: skein.v1.TunnelPart.$Properties): skein.v1.TunnelPart;
-
-            /**
-             * Encodes the specified TunnelPart message. Does not implicitly {@link skein.v1.TunnelPart.verify|verify} messages.
-             * @param message TunnelPart message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: skein.v1.TunnelPart.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a TunnelPart message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {skein.v1.TunnelPart & skein.v1.TunnelPart.$Shape} TunnelPart
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.TunnelPart & skein.v1.TunnelPart.$Shape;
-
-            /**
-             * Gets the type url for TunnelPart
-             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
-             * @returns The type url
-             */
-            static getTypeUrl(prefix?: string): string;
-        }
-
-        namespace TunnelPart {
-
-            /** Properties of a TunnelPart. */
-            interface $Properties {
-
-                /** TunnelPart id */
-                id?: (string|null);
-
-                /** TunnelPart bytes */
-                bytes?: (Uint8Array|null);
-
-                /** TunnelPart end */
-                end?: (boolean|null);
-
-                /** TunnelPart error */
-                error?: (string|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a TunnelPart. */
-            type $Shape = skein.v1.TunnelPart.$Properties;
-        }
-
         /** Represents an Authority */
         class Authority extends $protobuf.rpc.Service {
 
@@ -4781,9 +4612,6 @@ export namespace skein {
 
             /** Calls ReadPoint. */
             readPoint: skein.v1.Managers.ReadPoint;
-
-            /** Calls Tunnel. */
-            tunnel: skein.v1.Managers.Tunnel;
         }
 
         namespace Managers {
@@ -4901,25 +4729,6 @@ export namespace skein {
               readonly requestStream: undefined;
               readonly responseStream: undefined;
             };
-
-            /**
-             * Callback as used by {@link skein.v1.Managers#tunnel}.
-             * @param error Error, if any
-             * @param [response] TunnelPart
-             */
-            type TunnelCallback = (error: (Error|null), response?: skein.v1.TunnelPart) => void;
-
-            /** Calls Tunnel. */
-            type Tunnel = {
-              (request: skein.v1.ITunnelPart, callback: skein.v1.Managers.TunnelCallback): void;
-              (request: skein.v1.ITunnelPart): Promise<skein.v1.TunnelPart>;
-              readonly name: "Tunnel";
-              readonly path: "/skein.v1.Managers/Tunnel";
-              readonly requestType: "TunnelPart";
-              readonly responseType: "TunnelPart";
-              readonly requestStream: true;
-              readonly responseStream: true;
-            };
         }
 
         /** Represents a Dispatcher */
@@ -4953,9 +4762,6 @@ export namespace skein {
 
             /** Calls Detach. */
             detach: skein.v1.Dispatcher.Detach;
-
-            /** Calls Tunnel. */
-            tunnel: skein.v1.Dispatcher.Tunnel;
 
             /** Calls CacheImage. */
             cacheImage: skein.v1.Dispatcher.CacheImage;
@@ -5037,25 +4843,6 @@ export namespace skein {
               readonly responseType: "DetachResponse";
               readonly requestStream: undefined;
               readonly responseStream: undefined;
-            };
-
-            /**
-             * Callback as used by {@link skein.v1.Dispatcher#tunnel}.
-             * @param error Error, if any
-             * @param [response] TunnelPart
-             */
-            type TunnelCallback = (error: (Error|null), response?: skein.v1.TunnelPart) => void;
-
-            /** Calls Tunnel. */
-            type Tunnel = {
-              (request: skein.v1.ITunnelPart, callback: skein.v1.Dispatcher.TunnelCallback): void;
-              (request: skein.v1.ITunnelPart): Promise<skein.v1.TunnelPart>;
-              readonly name: "Tunnel";
-              readonly path: "/skein.v1.Dispatcher/Tunnel";
-              readonly requestType: "TunnelPart";
-              readonly responseType: "TunnelPart";
-              readonly requestStream: true;
-              readonly responseStream: true;
             };
 
             /**

@@ -14,6 +14,8 @@ const unlimited: LinkSpeed = { megabitsPerSecond: Number.POSITIVE_INFINITY, rttM
  */
 export class SlowLink {
   speed = unlimited;
+  /** If true, each connection has only one read in the queue, as under TCP's congestion control. */
+  limitsQueue = false;
   /** The direction from the callers to the target. */
   readonly inward = new Direction(() => this.speed);
   readonly outward = new Direction(() => this.speed);
@@ -53,7 +55,10 @@ export class SlowLink {
 
   #forward(from: Socket, to: Socket, direction: Direction): void {
     this.#sockets.add(from);
-    from.on("data", (bytes: Buffer) => direction.send(bytes, to));
+    from.on("data", (bytes: Buffer) => {
+      if (this.limitsQueue) from.pause();
+      direction.send(bytes, to, () => from.resume());
+    });
     from.on("error", () => undefined); // Ignore the error, because a "close" event follows.
     from.on("close", () => {
       this.#sockets.delete(from);
@@ -67,6 +72,7 @@ interface Piece {
   /** The data to deliver, or undefined to close the connection. */
   readonly bytes: Buffer | undefined;
   readonly to: Socket;
+  readonly done: (() => void) | undefined;
 }
 
 class Direction {
@@ -86,11 +92,11 @@ class Direction {
     this.#speed = speed;
   }
 
-  send(bytes: Buffer, to: Socket): void {
+  send(bytes: Buffer, to: Socket, done: () => void): void {
     for (let from = 0; from < bytes.length; ) {
       this.#pieces += 1;
       const size = 1 + ((this.#pieces * 7_919) % 16_001);
-      this.#enqueue(bytes.subarray(from, from + size), to);
+      this.#enqueue(bytes.subarray(from, from + size), to, from + size >= bytes.length ? done : undefined);
       from += size;
     }
   }
@@ -105,11 +111,11 @@ class Direction {
     this.#freeAt = 0;
   }
 
-  #enqueue(bytes: Buffer | undefined, to: Socket): void {
+  #enqueue(bytes: Buffer | undefined, to: Socket, done?: () => void): void {
     const { megabitsPerSecond, rttMs } = this.#speed();
     const length = bytes?.length ?? 0;
     this.#freeAt = Math.max(this.#freeAt, performance.now()) + (length * 8) / (megabitsPerSecond * 1_000);
-    this.#queue.push({ dueAt: this.#freeAt + rttMs / 2, bytes, to });
+    this.#queue.push({ dueAt: this.#freeAt + rttMs / 2, bytes, to, done });
     this.#queuedBytes += length;
     this.peakBytes = Math.max(this.peakBytes, this.#queuedBytes);
     this.#schedule();
@@ -131,6 +137,7 @@ class Direction {
         this.#queuedBytes -= next.bytes.length;
         this.deliveredBytes += next.bytes.length;
         this.onDelivered();
+        next.done?.();
       }
     }
     this.#schedule();

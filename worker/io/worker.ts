@@ -55,10 +55,10 @@ import { EndpointMonitor, type SandboxReader } from "./network/endpoint-monitor.
 import { type ContainerConnector, createPortForwardHandlers } from "./network/port-forward.ts";
 import { buildInventory } from "./session/bucket-digests.ts";
 import { Channels, type ChannelsOptions } from "./session/channels.ts";
+import { createEngineHandlers } from "./session/engine-channel.ts";
 import { NodeHealth } from "./session/node-health.ts";
 import { createDoctorTopics } from "./session/reply.ts";
 import { Session } from "./session/session.ts";
-import { TunnelRequestHandler } from "./session/tunnel-handler.ts";
 import { type SavedState, StateStore } from "./state/store.ts";
 import { VolumeInstaller } from "./volumes/installer/installer.ts";
 import { VolumeReporter } from "./volumes/reporter.ts";
@@ -99,6 +99,7 @@ export interface WorkerOptions extends FeatureOptions {
   readonly leader?: string | undefined;
   credentials(): grpc.ChannelCredentials;
   readonly connectChannel?: ChannelsOptions["connect"];
+  readonly isLocked?: ChannelsOptions["isLocked"];
   describe(): Promise<NodeDescription>;
   /** Returns the assignments that the saved state lacks, because they are never written to disk. Only managers have them. */
   readonly readMemoryOnlyItems?: (() => Promise<readonly AssignmentItem[]>) | undefined;
@@ -222,7 +223,9 @@ class WorkerImpl implements Worker {
     const { engine, dataplane, clock, random, log, nodeId } = options;
     const { signal } = this.#abort;
     const sharedOptions = { engine, dataplane, clock, random, log, nodeId, signal };
-    this.#channels = new Channels({ connect: options.connectChannel, session: () => this.#session.current });
+    const { connectChannel: connect, isLocked } = options;
+    this.#channels = new Channels({ connect, isLocked, session: () => this.#session.current });
+    this.#channels.register(createEngineHandlers(options.engineSocket));
     this.#dataPlaneSync = new DataPlaneSync({
       ...sharedOptions,
       onChange: (version) => {
@@ -348,7 +351,6 @@ class WorkerImpl implements Worker {
         ...createDoctorTopics(options),
         ...new VolumeReporter(sharedOptions).topics,
       },
-      tunnels: new TunnelRequestHandler(options.engineSocket, signal),
     });
     this.#health = new NodeHealth(this.#session);
     dataplane.onEncryption?.((encryption) => this.#session.updateDescription({ encryption }));

@@ -124,7 +124,7 @@ class SingleUseAgent extends Agent {
 }
 
 export function toEngineUnavailableError(error: unknown): SkeinError {
-  // Return a SkeinError unchanged. It comes from the tunnel to another node's engine, and its message already names
+  // Return a SkeinError unchanged. It comes from the channel to another node's engine, and its message already names
   // that node.
   if (error instanceof SkeinError) return error;
   const reason = `the Docker Engine on this node is not responding: ${getErrorMessage(error)}`;

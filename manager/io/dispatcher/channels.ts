@@ -16,10 +16,16 @@ import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import type { ChannelHeader, ChannelRequest, IncomingChannel } from "../../../model/node/channel.ts";
+import {
+  type ChannelHeader,
+  type ChannelRequest,
+  engineChannel,
+  type IncomingChannel,
+} from "../../../model/node/channel.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
 import { getChannelQuery } from "../../../model/parse/node-queries.ts";
+import type { WorkerIdentity } from "../../ca/identity.ts";
 import type { ManagerFeature } from "../../features/feature.ts";
 
 export interface ChannelRelayPort {
@@ -38,13 +44,20 @@ export interface ChannelRelayPort {
  */
 const maxChannelsPerNode = 64;
 
+/** A channel that waits for its target node to connect. */
+interface PendingChannel {
+  readonly node: NodeId;
+  readonly kind: string;
+  readonly resolve: (socket: Socket) => void;
+}
+
 /**
  * Relays channels, which are byte streams between two nodes. The leader asks the target node over its session to
  * connect, and then joins the two connections.
  */
 export class ChannelRelay {
   readonly #port: ChannelRelayPort;
-  readonly #pending = new Map<string, { readonly node: NodeId; readonly resolve: (socket: Socket) => void }>();
+  readonly #pending = new Map<string, PendingChannel>();
   /** Maps each open socket to its node. Only sockets with the role "opened" count toward the node's channel limit. */
   readonly #sockets = new Map<Socket, { readonly node: NodeId; readonly role: "opened" | "accepted" }>();
 
@@ -60,8 +73,9 @@ export class ChannelRelay {
   }
 
   /** Handles a connection from an authenticated node. If this method throws, the caller sends the error to the node. */
-  async handle(from: NodeId, header: ChannelHeader, socket: Socket): Promise<void> {
-    if ("accept" in header) return this.#accept(from, header.accept, socket);
+  async handle(caller: WorkerIdentity, header: ChannelHeader, socket: Socket): Promise<void> {
+    if ("accept" in header) return this.#accept(caller, header.accept, socket);
+    const from = caller.nodeId;
     const { to, kind, body, asManager = false } = header;
     if (!asManager) {
       authorizeChannel(this.#port, from, to, header);
@@ -90,9 +104,9 @@ export class ChannelRelay {
     for (const socket of this.#sockets.keys()) socket.destroy();
   }
 
-  #accept(node: NodeId, id: string, socket: Socket): void {
+  #accept({ nodeId: node, role }: WorkerIdentity, id: string, socket: Socket): void {
     const pending = this.#pending.get(id);
-    if (pending?.node !== node)
+    if (pending?.node !== node || (role === "locked" && pending.kind !== engineChannel))
       throw new SkeinError("UNAVAILABLE", { reason: "no request is waiting for this channel" });
     this.#pending.delete(id);
     this.#track(socket, node, "accepted");
@@ -110,7 +124,7 @@ export class ChannelRelay {
     }
     const id = this.#port.mint();
     const { promise, resolve, reject } = Promise.withResolvers<Socket>();
-    this.#pending.set(id, { node: to, resolve });
+    this.#pending.set(id, { node: to, kind, resolve });
     try {
       return await withTimeout(times.requestMs, AbortSignal.any([signal, this.#port.signal]), (timeout) => {
         // Only errors need handling here. If the node replies with success, the channel handshake has already

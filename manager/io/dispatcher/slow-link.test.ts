@@ -1,15 +1,17 @@
+import { finished } from "node:stream/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { realRandom } from "../../../base/io/real.ts";
-import { Tunnel } from "../../../base/io/tunnel.ts";
 import { describeNode } from "../../../daemon/start-worker.ts";
+import { engineChannel } from "../../../model/node/channel.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
-import { dispatcher } from "../../../proto/rpc.ts";
 import { SlowLink } from "../../../raft/test/slow-link.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { buildInventory } from "../../../worker/io/session/bucket-digests.ts";
+import { Channels } from "../../../worker/io/session/channels.ts";
 import { Session, type SessionOptions } from "../../../worker/io/session/session.ts";
+import { connectChannelSocket } from "../rpc/channel-socket.ts";
 import { Trust } from "../rpc/trust.ts";
 import { createCredentials, startManager } from "../test/single-manager.ts";
 
@@ -41,7 +43,6 @@ async function connect(more: Partial<SessionOptions>) {
     },
     onManagers: () => undefined,
     logs: { onLogRequest: () => undefined, onLogCancel: () => undefined },
-    tunnels: { onTunnelRequest: () => undefined },
     ...more,
   });
   const running = session.run();
@@ -78,19 +79,23 @@ test("keeps the session open while a large inventory is sent", async () => {
   expect(warnings).toEqual([]);
 });
 
-test("keeps the session open while a tunnel saturates the link in both directions", async () => {
+test("keeps the session open while an engine channel saturates the link in both directions", async () => {
   const bytes = 500_000;
   const received = { byNode: 0, byManager: 0 };
-  const { leader, warnings, manager } = await connect({
-    tunnels: {
-      onTunnelRequest: (id, client) => {
-        const { path, requestSerialize, responseDeserialize } = dispatcher.tunnel;
-        const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-        const tunnel = new Tunnel(call, { first: { id } }).on("error", () => undefined);
-        tunnel.on("data", (part: Buffer) => (received.byNode += part.length)).write(Buffer.alloc(bytes));
-      },
+  const credentials = createCredentials(nodeId, "worker");
+  const channels: Channels = new Channels({
+    connect: (address) => connectChannelSocket(address, credentials),
+    session: () => session.current,
+  });
+  channels.register({
+    [engineChannel]: async (_request, stream) => {
+      stream.on("data", (part: Buffer) => (received.byNode += part.length)).write(Buffer.alloc(1 + bytes));
+      await finished(stream);
     },
   });
+  const { leader, link, warnings, manager, session } = await connect({ topics: channels.topics });
+  // A channel has no flow control other than TCP's.
+  link.limitsQueue = true;
   const engine = manager.engineOf(nodeId).on("error", () => undefined);
   engine.on("data", (part: Buffer) => (received.byManager += part.length)).write(Buffer.alloc(bytes));
   await vi.waitFor(() => expect(received).toEqual({ byNode: bytes, byManager: bytes }), { timeout: 60_000 });

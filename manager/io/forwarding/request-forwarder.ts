@@ -3,10 +3,8 @@ import type * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { ChannelStream, sendChannelHeader } from "../../../base/io/channel-stream.ts";
-import { Tunnel } from "../../../base/io/tunnel.ts";
 import type { ChannelHeader, ChannelRequest } from "../../../model/node/channel.ts";
 import type { skein } from "../../../proto/gen/skein.js";
-import { fromServiceError, getRedirect } from "../../../proto/grpc-error.ts";
 import { managers } from "../../../proto/rpc.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { ForwardedRequest, ForwardedResponse } from "../../api/backend.ts";
@@ -41,7 +39,7 @@ export const leaderTimeoutMs = 15_000;
  */
 const leaderChangeGraceMs = 2_000;
 
-/** Sends a manager's requests to the current leader: forwarded client requests, read index requests and tunnels. */
+/** Sends a manager's requests to the current leader: forwarded client requests, read index requests and channels. */
 export class RequestForwarder {
   readonly #options: RequestForwarderOptions;
   #client:
@@ -91,13 +89,6 @@ export class RequestForwarder {
       if (signal.aborted || stopped.aborted || performance.now() >= deadline) throw this.#options.noLeaderError(signal);
       await this.#options.statusChanges.next(AbortSignal.any([signal, stopped, AbortSignal.timeout(100)]));
     }
-  }
-
-  /** Opens a tunnel to a node's Docker Engine through the leader at this address. */
-  openTunnel(address: string, node: NodeId): Duplex {
-    const { path, requestSerialize, responseDeserialize } = managers.tunnel;
-    const call = this.#getClient(address).makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-    return new Tunnel(call, { first: { id: node }, convertError: toLeaderError });
   }
 
   /** Opens a channel to a node through the remote leader. The stream fails if that manager loses leadership. */
@@ -171,11 +162,4 @@ export class RequestForwarder {
     this.#client = { address, channel, client: createClient(address, channel) };
     return this.#client.client;
   }
-}
-
-/** Converts a tunnel error to a SkeinError. A redirect means that the target manager is no longer the leader. */
-function toLeaderError(error: Error): Error {
-  if (getRedirect(error) !== undefined) return new SkeinError("NO_LEADER", {});
-  const decoded = fromServiceError(error);
-  return decoded instanceof SkeinError ? decoded : new SkeinError("UNAVAILABLE", { reason: error.message }, error);
 }

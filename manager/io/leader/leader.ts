@@ -50,7 +50,6 @@ import { getNextCaRotationStep } from "../certificates/ca-rotation.ts";
 import { ControllerRuntime } from "../controller/runtime.ts";
 import { ChannelRelay } from "../dispatcher/channels.ts";
 import { Sessions } from "../dispatcher/sessions.ts";
-import { Tunnels } from "../dispatcher/tunnels.ts";
 import { LogRelay } from "../logs/relay.ts";
 import { getManagerAddresses, type ManagerAddresses } from "../membership/addresses.ts";
 import { FullDiskGuard, getRaftLogDiskChanges, isHealthy } from "../membership/full-disks.ts";
@@ -105,7 +104,6 @@ export class Leader implements ManagerBackend {
   readonly loop: LeaderLoop;
   readonly sessions: Sessions;
   readonly relay: LogRelay;
-  readonly tunnels: Tunnels;
   readonly channels: ChannelRelay;
   /** Raft IDs of the managers that are currently joining. */
   readonly joiningRaftIds = new Set<number>();
@@ -177,31 +175,24 @@ export class Leader implements ManagerBackend {
       managers: () => this.#managers,
       generation: () => getClaimedGeneration(store.state),
     };
-    const relayOptions = {
-      sessionOf: (node: NodeId) => this.sessions.get(node),
-      mint: () => idFromBytes(random.bytes(25)),
-    };
+    const mint = (): string => idFromBytes(random.bytes(25));
     this.relay = new LogRelay({
-      ...relayOptions,
+      sessionOf: (node) => this.sessions.get(node),
+      mint,
       view: () => store.state,
       now: () => clock.now(),
       onCommit: (listener) => store.onCommit(listener),
-    });
-    this.tunnels = new Tunnels({
-      ...relayOptions,
-      nameOf: (node) => store.state.node(node)?.description?.hostname ?? node,
     });
     this.channels = new ChannelRelay({
       self: options.self,
       features,
       view: () => store.state,
       queryClientOf: (node) => this.queryClientOf(node),
-      mint: relayOptions.mint,
+      mint,
       signal: this.#shutdown.signal,
     });
     this.sessions = new Sessions(port, assigner, (node) => {
       this.relay.onSessionClosed(node);
-      this.tunnels.onSessionClosed(node);
       this.channels.onSessionClosed(node);
       this.#controllers?.onSessionChange(node);
     });
@@ -235,7 +226,6 @@ export class Leader implements ManagerBackend {
     this.loop.stop();
     this.sessions.close(error);
     this.relay.close(new SkeinError("NO_LEADER", {}));
-    this.tunnels.close(error);
     this.channels.close();
     for (const watcher of this.#watchers) watcher.close(new SkeinError("NO_LEADER", {}));
   }

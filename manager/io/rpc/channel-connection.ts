@@ -2,7 +2,12 @@ import type { TLSSocket } from "node:tls";
 import { SkeinError } from "../../../base/error.ts";
 import { closeGracefully, encodeErrorFrame, frameTypes, readControlFrame } from "../../../base/io/channel-frames.ts";
 import { times } from "../../../base/limit.ts";
-import { type AccessOptions, type AuthenticatedCall, checkCaller, requireIdentity } from "../../authz/node-rpc.ts";
+import {
+  type AccessOptions,
+  type AuthenticatedCall,
+  checkCaller,
+  requireWorkerIdentity,
+} from "../../authz/node-rpc.ts";
 import { parseChannelHeader } from "../dispatcher/channels.ts";
 import type { Leader } from "../leader/leader.ts";
 
@@ -21,12 +26,13 @@ export async function serveChannelConnection(
     const header = parseChannelHeader(
       await readControlFrame(socket, frameTypes.header, AbortSignal.timeout(times.requestMs)),
     );
-    const denial = checkCaller(access, "asManager" in header && header.asManager ? "manager" : "node", call);
+    const rule = "asManager" in header && header.asManager ? "manager" : "node";
+    const denial = checkCaller(access, rule, call, { allowsLocked: "accept" in header });
     if (denial !== undefined) throw denial;
     const leader = getLeader();
     // A new leader cannot authorize a channel until it has applied all earlier entries.
     if (leader?.loop.isCaughtUp !== true) throw new SkeinError("NO_LEADER", {});
-    await leader.channels.handle(requireIdentity(call).nodeId, header, socket);
+    await leader.channels.handle(requireWorkerIdentity(call), header, socket);
   } catch (error) {
     closeGracefully(socket, encodeErrorFrame(error));
   }

@@ -20,13 +20,17 @@ export function connectChannelSocket(address: string, credentials: Credentials):
   return connect({ ...transport, ALPNProtocols: [channelProtocol] }, credentials);
 }
 
-function connect(options: tls.ConnectionOptions, { root, certificate, key }: Credentials): TLSSocket {
+/** Each request to another node's engine opens a channel, so the certificates are parsed only once. */
+const secureContexts = new WeakMap<Credentials, tls.SecureContext>();
+
+function connect(options: tls.ConnectionOptions, credentials: Credentials): TLSSocket {
+  const { root: ca, certificate: cert, key } = credentials;
+  const secureContext =
+    secureContexts.get(credentials) ?? tls.createSecureContext({ ca, cert, key, minVersion: tlsVersion });
+  secureContexts.set(credentials, secureContext);
   const socket = tls.connect({
     ...options,
-    ca: root,
-    cert: certificate,
-    key,
-    minVersion: tlsVersion,
+    secureContext,
     checkServerIdentity: (_host, peer) => requireManager(commonServerName, peer),
   });
   return socket.setNoDelay(true).on("error", () => socket.destroy());

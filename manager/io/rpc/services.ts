@@ -13,7 +13,6 @@ import type { Signer } from "../../ca/io/signer.ts";
 import { issueCertificate } from "../certificates/authority.ts";
 import { PreviousKeyHandler } from "../certificates/previous-unlock-key.ts";
 import type { SessionCall } from "../dispatcher/session.ts";
-import type { TunnelCall } from "../dispatcher/tunnels.ts";
 import { serveForward } from "../forwarding/forward.ts";
 import type { Leader } from "../leader/leader.ts";
 import type { Manager } from "../manager.ts";
@@ -71,7 +70,6 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
       });
     },
     readPoint: unary((request: ReadPointRequest, _call, signal) => manager().readPoint(request, signal)),
-    tunnel: (call: TunnelCall) => startStream(call, () => manager().leading().tunnels.open(call)),
   });
   const publishLog: PublishHandler = (call, reply) => {
     try {
@@ -88,8 +86,6 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
           .leading()
           .sessions.open(nodeId, call, { isLocked: role === "locked" });
       }),
-    tunnel: (call: TunnelCall) =>
-      startStream(call, () => manager().leading().tunnels.accept(requireWorkerIdentity(call).nodeId, call)),
     publishLog,
     attach: unary(({ request }: AttachRequest, call, signal) => {
       const document = parseAttachmentJson(request ?? new Uint8Array());
@@ -125,7 +121,7 @@ function requireCaughtUpLeader(manager: Manager): Leader {
 }
 
 /** Calls `start`, and fails the stream if it throws. */
-function startStream(call: SessionCall | TunnelCall, start: () => void): void {
+function startStream(call: SessionCall, start: () => void): void {
   try {
     start();
   } catch (error) {

@@ -55,7 +55,6 @@ export class LightWorker {
       },
       onManagers: () => undefined,
       logs: { onLogRequest: () => undefined, onLogCancel: () => undefined },
-      tunnels: { onTunnelRequest: () => undefined },
     });
     this.#session = session;
     session.run().catch(joined.reject);

@@ -1,9 +1,17 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
+import { sendChannelHeader } from "../../../base/io/channel-stream.ts";
+import { createEngine } from "../../../manager/api/engine/engine.ts";
+import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { generateKey } from "../../../manager/ca/io/key.ts";
 import { createRequest } from "../../../manager/ca/io/request.ts";
 import { callOnce } from "../../../manager/io/rpc/calls.ts";
+import { connectChannelSocket } from "../../../manager/io/rpc/channel-socket.ts";
 import { createManagerCredentials } from "../../../manager/io/rpc/trust.ts";
+import { portForwardChannel } from "../../../model/network/port-forward.ts";
+import { engineChannel } from "../../../model/node/channel.ts";
 import { isBackend } from "../../../model/task/backends.ts";
 import { MemoryCredentials } from "../../../node/autolock/memory-credentials.ts";
 import { authority } from "../../../proto/rpc.ts";
@@ -67,6 +75,26 @@ test("keeps a locked manager's tasks in the load balancer", async () => {
   expect((await locked.request("POST", "/swarm/unlock", { UnlockKey: unlockKey })).status).toBe(200);
   await until("the pending task to run", async () => listServiceTasks(leader, "later").some(isBackend));
   expect(listServiceTasks(leader, "db").map(({ id }) => id)).toEqual([task?.id]);
+});
+
+test("reaches the containers of a locked manager, which can use no other channel", async () => {
+  const { leader, locked, nodeId } = await lockThirdManager();
+  const engine = new FakeEngine();
+  await engine.listen(locked.engineSocket);
+  onTestFinished(() => engine.close());
+  const { signal } = new AbortController();
+  const remoteEngine = createEngine(() => leader.node.connectToEngine(asId(nodeId)));
+  expect((await remoteEngine.get("/containers/db/top", signal)).value).toMatchObject({ url: "/containers/db/top" });
+
+  const request = { kind: portForwardChannel, body: null };
+  await expect(leader.node.openChannel(asId(nodeId), request, signal)).rejects.toThrow("does not support");
+  const session = assertPresent(locked.node.memory.read("session"), "the session certificate");
+  for (const asManager of [false, true]) {
+    const header = { to: leader.node.state().nodeId, kind: engineChannel, body: null, asManager };
+    await expect(
+      sendChannelHeader(connectChannelSocket(leader.address, session), header, signal),
+    ).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+  }
 });
 
 test("removes a locked manager's task from the load balancer when the task exits", async () => {

@@ -3,13 +3,14 @@ import { once } from "node:events";
 import { type Duplex, Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { sendChannelHeader } from "../../../base/io/channel-stream.ts";
 import { managerFeatures } from "../../../manager/control/test/features.ts";
 import { connectChannelSocket } from "../../../manager/io/rpc/channel-socket.ts";
+import { engineChannel } from "../../../model/node/channel.ts";
 import { getChannelQuery } from "../../../model/parse/node-queries.ts";
 import { type ChannelHandlers, Channels } from "../../../worker/io/session/channels.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
@@ -155,6 +156,14 @@ test("rejects channels that the cluster state does not allow", async () => {
   await expect(leader?.node.openChannel(idOf(w2), { kind: "unknown", body: null }, signal)).rejects.toThrow(
     "upgrade skeind",
   );
+});
+
+test("does not connect a worker to another node's engine, even if the leader allowed the channel", async () => {
+  const openEngine = (): Promise<Duplex> => channels.open(idOf(w2), { kind: engineChannel, body: null }, signal);
+  await expect(openEngine()).rejects.toMatchObject({ code: "FORBIDDEN" });
+  channelAuthorizers[engineChannel] = () => true;
+  onTestFinished(() => void delete channelAuthorizers[engineChannel]);
+  await expect(openEngine().then(text)).rejects.toThrow("only a manager may connect");
 });
 
 test("rejects a worker that claims to be a manager, a caller without a certificate, and an invalid header", async () => {

@@ -68,7 +68,7 @@ test("bypasses the proxy when nodes join, replicate, forward requests and run ta
     return found?.Status.State === "running";
   });
   expect((await follower.request("GET", "/v1.41/containers/web.1/top")).status).toBe(200);
-  expect(remoteEngine.requests.some((line) => line.includes("/top"))).toBe(true); // The response came through a tunnel between nodes.
+  expect(remoteEngine.requests.some((line) => line.includes("/top"))).toBe(true); // The response came through a channel between nodes.
   await Promise.all([localEngine.close(), remoteEngine.close()]);
   expect(proxiedRequests).toBe(0);
 });

@@ -305,7 +305,7 @@ test("multi-byte characters stay intact when the engine splits a long log line",
   expect(digest(output)).toBe(digest(line));
 });
 
-test("a tunnel to another node carries large streams unchanged", async () => {
+test("an engine channel carries large streams unchanged", async () => {
   const archive = mixedText(2_000_000);
   const copied = await open(proxy.path, `/containers/${container}/archive`, {
     method: "PUT",

@@ -3,10 +3,12 @@ import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
+import type { Output } from "../../../deploy/tools/command.ts";
 import type { RollbackPlan } from "../../../model/api/rollback-plan.ts";
 import {
   composeFile,
   docker,
+  dockerTry,
   engine,
   eventually,
   fetchFromClient,
@@ -170,6 +172,12 @@ async function readPlan(host: string): Promise<RollbackPlan> {
 
 const listNetworks = (host: string): Promise<string> => docker(host, "network", "ls", "--format", "{{.Name}}");
 
+/** Sends a request through m1 to the engine of w1. */
+async function listProcessesOnWorker(): Promise<Output> {
+  const container = (await runningContainers("counter_agent")).find(({ host }) => host === "w1");
+  return await dockerTry("m1", "top", container?.id ?? "");
+}
+
 test("keeps the previous version in the lead while only one manager is upgraded, even if the leader dies", async () => {
   expect(await leader()).toBe("m1");
   await runUnderLoad([
@@ -198,6 +206,7 @@ test("migrates when the old leader dies with two managers upgraded, and keeps th
       await killLeader("m3", "m1");
       await docker("m1", "network", "create", "--driver", "overlay", "lost");
       await expectClosed(["m1", "m2"]);
+      expect((await listProcessesOnWorker()).stderr).toMatch(/w1 runs Skein 0\.4.*upgrade w1 first/);
     },
     async () => {
       await start("m3", previous);
@@ -222,6 +231,7 @@ test("upgrades the other nodes without restarting a container, changing an addre
     ),
   );
   await waitUntilServing(3);
+  expect(await listProcessesOnWorker()).toMatchObject({ code: 0 });
 });
 
 test("runs new tasks alongside tasks that the older version started, and passes `skein doctor`", async () => {

@@ -3,7 +3,12 @@ import type { Duplex } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { ChannelStream, sendChannelHeader } from "../../../base/io/channel-stream.ts";
-import type { ChannelHeader, ChannelRequest, IncomingChannel } from "../../../model/node/channel.ts";
+import {
+  type ChannelHeader,
+  type ChannelRequest,
+  engineChannel,
+  type IncomingChannel,
+} from "../../../model/node/channel.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import { getChannelQuery } from "../../../model/parse/node-queries.ts";
 
@@ -24,11 +29,10 @@ export interface ChannelOpener {
 }
 
 export interface ChannelsOptions {
-  /**
-   * Opens a TLS connection to a manager. Undefined while this node is a locked manager (see autolock), because the
-   * certificate of a locked manager does not permit opening channels.
-   */
+  /** Opens a TLS connection to a manager. Without this function, the node supports no channels. */
   readonly connect: ((address: string) => Socket) | undefined;
+  /** The certificate of a locked manager (see autolock) permits only accepting engine channels. */
+  readonly isLocked?: boolean | undefined;
   /** Returns the current session, if there is one. The returned signal aborts when the session ends. */
   readonly session: () => { readonly address: string; readonly signal: AbortSignal } | undefined;
 }
@@ -53,6 +57,7 @@ export class Channels implements ChannelOpener {
 
   register(handlers: ChannelHandlers): void {
     for (const [kind, handler] of Object.entries(handlers)) {
+      if (this.#options.isLocked === true && kind !== engineChannel) continue;
       const topics = getChannelQuery(kind).handle(async ({ id, ...request }) => {
         const { stream, signal } = await this.#connect({ accept: id }, []);
         void stream.serve(() => handler(request, stream, signal));
@@ -62,6 +67,7 @@ export class Channels implements ChannelOpener {
   }
 
   async open(to: NodeId, { kind, body }: ChannelRequest, signal: AbortSignal): Promise<Duplex> {
+    if (this.#options.isLocked === true) throw new SkeinError("LOCKED", {});
     return (await this.#connect({ to, kind, body }, [signal])).stream;
   }
 
@@ -71,8 +77,7 @@ export class Channels implements ChannelOpener {
   ): Promise<{ readonly stream: ChannelStream; readonly signal: AbortSignal }> {
     const { connect } = this.#options;
     const session = this.#options.session();
-    if (connect === undefined) throw new SkeinError("LOCKED", {});
-    if (session === undefined)
+    if (connect === undefined || session === undefined)
       throw new SkeinError("UNAVAILABLE", { reason: "this node has no session with the leader" });
     const signal = AbortSignal.any([...signals, session.signal]);
     const socket = connect(session.address);

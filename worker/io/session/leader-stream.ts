@@ -30,7 +30,6 @@ export interface LeaderListener {
   onLeaderRecovered(): void;
   onLogRequest(request: skein.v1.LogRequest.$Properties, client: grpc.Client): void;
   onLogCancel(id: string): void;
-  onTunnelRequest(id: string, client: grpc.Client): void;
 }
 
 export interface StreamEnd {
@@ -227,7 +226,7 @@ export class LeaderStream {
   }
 
   #dispatch(message: ManagerMessage): void {
-    const { welcome, heartbeat, assignments, reportsTaken, logRequest, logCancel, managers, tunnelRequest } = message;
+    const { welcome, heartbeat, assignments, reportsTaken, logRequest, logCancel, managers } = message;
     const generation = toGeneration((welcome ?? heartbeat)?.generation);
     if (generation !== undefined) this.#listener.onGeneration(generation);
     if (welcome != null) {
@@ -245,7 +244,6 @@ export class LeaderStream {
     else if (reportsTaken != null) this.#listener.onReportsCommitted(reportsTaken.sequence ?? 0);
     else if (logRequest != null) this.#listener.onLogRequest(logRequest, this.#client);
     else if (logCancel != null) this.#listener.onLogCancel(logCancel.id ?? "");
-    else if (tunnelRequest != null) this.#listener.onTunnelRequest(tunnelRequest.id ?? "", this.#client);
     else if (message.question != null) {
       void handleLeaderRequest(message.question, this.#listener.topics).then((reply) => this.#reply(reply));
     } else if (managers != null) {
@@ -298,7 +296,7 @@ const channelOptions: grpc.ChannelOptions = {
   "grpc.per_rpc_retry_buffer_size": fragmentBytes / 2,
   // An HTTP proxy in the environment is meant for internet traffic, and cannot reach the managers.
   "grpc.enable_http_proxy": 0,
-  // Enable keepalives for log and tunnel streams. Without keepalives, these streams would stay open after the leader's
+  // Enable keepalives for log streams. Without keepalives, these streams would stay open after the leader's
   // host disappears. The session stream uses heartbeats instead.
   "grpc.keepalive_time_ms": 30_000,
   "grpc.keepalive_timeout_ms": 20_000,

@@ -53,7 +53,6 @@ export interface SessionOptions {
   /** Called when the node starts or stops searching for a leader. */
   onSearching?(isSearching: boolean): void;
   readonly logs: Pick<LeaderListener, "onLogRequest" | "onLogCancel">;
-  readonly tunnels: Pick<LeaderListener, "onTunnelRequest">;
   readonly topics?: LeaderListener["topics"];
 }
 
@@ -330,10 +329,9 @@ export class Session {
   }
 
   #createListener(attempt: () => SessionAttempt, reader: AssignmentReader): LeaderListener {
-    const { logs, tunnels, topics = {}, onManagers, onAssignments, assignments } = this.#options;
+    const { logs, topics = {}, onManagers, onAssignments, assignments } = this.#options;
     return {
       ...logs,
-      ...tunnels,
       topics,
       onWelcome: () => this.#onWelcome(attempt(), reader),
       onGeneration: (generation) => {
