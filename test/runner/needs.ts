@@ -48,6 +48,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "overlay-net/io/doctor/neighbour-probes.test.ts": ["ip"],
   "overlay-net/io/host-variants.test.ts": ["Debian mirror"],
   "overlay-net/io/kernel/nft-context.test.ts": ["nft"],
+  "overlay-net/io/kernel/nft-memory.test.ts": ["nft"],
   "overlay-net/io/mesh/failed-backends.long.ts": [...kernelNeeds, "Debian mirror"],
   "overlay-net/io/nft/sandboxes.test.ts": kernelNeeds,
   "overlay-net/io/nft/vip-scripts.test.ts": kernelNeeds,

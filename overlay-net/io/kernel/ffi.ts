@@ -409,10 +409,23 @@ export function runNft(context: NftContext, commands: string): Promise<string> {
   const { run, errors } = nftables();
   return new Promise((resolve, reject) => {
     run.async(context, commands, (error, result) => {
-      if (error !== null) reject(error);
-      else resolve(result === 0 ? "" : errors(context) || "nft failed without an error message");
+      if (error !== null) return reject(error);
+      if (result !== 0) return resolve(errors(context) || "nft failed without an error message");
+      releaseCache(context);
+      resolve("");
     });
   });
+}
+
+/**
+ * Frees the context's copy of the ruleset, which takes 512 kB for each table and is outdated after any transaction.
+ * libnftables has no function for this, but frees the copy whenever a script fails. A syntax error starts no
+ * transaction. Freeing the whole context instead would block for about 10 ms after each change, in the kernel.
+ */
+function releaseCache(context: NftContext): void {
+  const { run, errors } = nftables();
+  run(context, "!");
+  errors(context); // Reading the error output clears it.
 }
 
 /**
