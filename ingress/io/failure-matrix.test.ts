@@ -8,7 +8,7 @@ import { createCertificate, createProxy, createRoute, nextLoopbackAddress } from
 
 /*
  * Sends one request for each combination of protocol, method, connection and failure, to a route with three tasks.
- * The table "Retries" in docs/reference/routes.md describes these results.
+ * The table "Retries" in docs/guides/https.md describes these results.
  */
 
 const host = "shop.test";
