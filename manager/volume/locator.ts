@@ -74,7 +74,7 @@ interface MountedVolume {
 const anyNodeLocation: VolumeLocation = { kind: "anywhere", listPreferred: () => [] };
 
 /**
- * Locates the volume data for the tasks of one service and spec, using the rules in docs/reference/volumes.md. The
+ * Locates the volume data for the tasks of one service and spec, using the rules in docs/internals/volumes.md. The
  * locator caches what it reads, so do not use it after volumes or nodes have changed. Locate each slot only once.
  */
 export class VolumeLocator {

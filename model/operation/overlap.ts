@@ -3,7 +3,7 @@ import { listOperations, type Operation, type OperationKind, type OperationView 
 
 /*
  * Decides which operations on a service may overlap. Every operation calls `admit` when it is requested, and again
- * before each step that stops a task or replaces data. docs/reference/services.md has the same table.
+ * before each step that stops a task or replaces data. docs/internals/tasks.md has the same table.
  */
 
 export type RequestKind =

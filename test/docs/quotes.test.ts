@@ -26,8 +26,12 @@ test("every PostgreSQL example sets the password that the official image require
   expect(examples.filter(({ text }) => !text.includes("POSTGRES_PASSWORD"))).toEqual([]);
 });
 
-test.each(["data-messages", "updates"])("every message in the tables of %s exists in the source code", (page) => {
-  const cells = readFile(`docs/reference/${page}.md`).match(/^\| `[^|]+/gm) ?? [];
+const messageSections = ["Updates", "Volumes and standby copies", "Backups"];
+
+test.each(messageSections)("every message in the troubleshooting section %s exists in the source code", (heading) => {
+  const sections = readFile("docs/troubleshooting.md").split("\n## ");
+  const cells = sections.find((section) => section.startsWith(`${heading}\n`))?.match(/^\| `[^|]+/gm) ?? [];
+  expect(cells).not.toEqual([]);
   const messages = cells.flatMap((cell) => cell.split("`").filter((_, index) => index % 2 === 1));
   const patterns = messages.flatMap((message) => ["-e", message]);
   const found = String(execFileSync("git", ["grep", "-hF", ...patterns, "--", "*.ts", ":!*.test.ts"], { cwd: root }));

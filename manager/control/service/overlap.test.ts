@@ -290,7 +290,7 @@ test("reports which operation an update waits for, and how to cancel that operat
 });
 
 test("the manual shows the same table", () => {
-  const page = readFileSync(new URL("../../../docs/reference/services.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../docs/internals/tasks.md", import.meta.url), "utf8");
   const rows = page.split("\n").filter((line) => /^\|[^|]+(\| (run|wait|cancel|reject) +){11}\|$/.test(line));
   const decisions = rows.map((line) =>
     line
