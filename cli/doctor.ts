@@ -10,7 +10,7 @@ export const doctor = command({
   usage: "doctor [OPTIONS] [NODE...]",
   summary: "Diagnose network problems between nodes",
   about:
-    "Send test traffic to check ports, MTU, clock skew, DNS, virtual IPs, the routing mesh and outbound connectivity. If a backup target exists, also check restic. Warn if a route's host resolves to only one of several ingress nodes. Each problem is reported " +
+    "Send test traffic to check ports, MTU, clock skew, DNS, virtual IPs, the routing mesh and outbound connectivity. If a backup target exists, also check restic. Warn if a route's host resolves to only one of several ingress nodes, or if the cluster lacks a default backup target, an alert webhook or a heartbeat. Each problem is reported " +
     "with the affected nodes and a suggested fix. If you specify nodes, only those nodes are tested. A single node is tested against the managers. " +
     "The exit code is 2 if an error is found, and 1 if the checks could not run.",
   examples: [

@@ -1,7 +1,7 @@
 import { voterLabel } from "../../base/voter-label.ts";
 import { CliError } from "../../client/error.ts";
 import type { Node, Swarm } from "../../model/api/responses.ts";
-import type { DoctorReport, Finding } from "../../model/network/doctor.ts";
+import { checklistChecks, type DoctorReport, type Finding } from "../../model/network/doctor.ts";
 import { emptySwarmSpec } from "../swarm/spec-flags.ts";
 import { controlPort, formatDestination } from "./addresses.ts";
 import {
@@ -82,8 +82,10 @@ function describePendingVotes(nodes: readonly Node[]): string | undefined {
     : `${actual} managers have a vote instead of ${expected}`;
 }
 
+/** Returns the findings about the servers. A new cluster cannot have backups or alerts yet, so those are left out. */
 export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = []): Promise<readonly Finding[]> {
-  return (await cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })).Findings;
+  const { Findings } = await cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds });
+  return Findings.filter(({ Check }) => !checklistChecks.some((name) => name === Check));
 }
 
 async function createCluster(session: Session, { steps: [first], encrypt, rebuild }: JoinPlan): Promise<NodeApi> {

@@ -1,5 +1,8 @@
 /* Message types exchanged by the leader, the nodes and `skein doctor`. */
 
+/** These checks cover the production checklist. They concern the cluster's settings instead of its servers. */
+export const checklistChecks = ["backups", "alerts"] as const;
+
 export const doctorChecks = [
   "node",
   "control-port",
@@ -15,6 +18,7 @@ export const doctorChecks = [
   "conntrack-table",
   "restic",
   "public-address",
+  ...checklistChecks,
 ] as const;
 export type DoctorCheck = (typeof doctorChecks)[number];
 

@@ -37,6 +37,11 @@ export class Report {
     else this.#findings.push({ Check, Severity, ...nodes, Cause: problem.cause, Remedy: problem.fix });
   }
 
+  /** Records one test of the whole cluster. A finding needs a node, so it names the managers among `nodes`. */
+  addForCluster(check: DoctorCheck, nodes: readonly Node[], problem: Problem | undefined): void {
+    for (const node of nodes) if (node.spec.Role === "manager") this.add(check, [node], problem);
+  }
+
   build(size: Pick<DoctorReport, "Nodes" | "Groups">): DoctorReport {
     const Checks = doctorChecks.map((Check) => ({
       Check,

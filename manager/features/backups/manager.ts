@@ -2,7 +2,7 @@ import type { ChannelAuthorizer } from "../../../model/node/channel.ts";
 import { type HistoryChannelRequest, historyChannel } from "../../../model/volume/restore-point.ts";
 import { type ManagerFeature, rejectNewRisk } from "../feature.ts";
 import { describeUnrestorableDump } from "./ambiguous-dump.ts";
-import { checkRestic } from "./api/doctor.ts";
+import { checkDefaultTarget, checkRestic } from "./api/doctor.ts";
 import { assignments } from "./assignments.ts";
 import { backUpBeforeUpdate, describeBackupBeforeUpdate } from "./control/backup-first.ts";
 import { commands } from "./control/commands.ts";
@@ -44,5 +44,6 @@ export const managerFeature: ManagerFeature = {
   // Both clusters would write backups to the same repositories, and prune them.
   findWorkToSuspend: (view) => ([...view.backupTargets()].length > 0 ? { SuspendedBackups: true } : undefined),
   checkNode: checkRestic,
+  checkCluster: checkDefaultTarget,
   assignments,
 };

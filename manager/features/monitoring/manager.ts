@@ -1,7 +1,7 @@
 import { isHeartbeat } from "../../../model/cluster/alert.ts";
 import type { ManagerFeature } from "../feature.ts";
 import { labelDrillProblems } from "./alert-message.ts";
-import { checkManagerCount } from "./api/doctor.ts";
+import { checkMonitoring } from "./api/doctor.ts";
 import { commands } from "./commands.ts";
 import { createAlertController } from "./io/alerts.ts";
 import { createHeartbeatController } from "./io/heartbeats.ts";
@@ -23,7 +23,7 @@ export const managerFeature: ManagerFeature = {
     createHeartbeatController({ ...port, post }),
     createUsageController(port.clock, port.getComponent(createUsageCollector)),
   ],
-  checkCluster: checkManagerCount,
+  checkCluster: checkMonitoring,
   findWorkToSuspend: (view) => ([...view.alerts()].some(isHeartbeat) ? { SuspendedHeartbeats: true } : undefined),
   createMonitor: ({ options, ...port }) =>
     new QuorumAlerts({ ...port, post, file: new QuorumAlertFile(options.quorumAlertPath, options.clusterId) }),

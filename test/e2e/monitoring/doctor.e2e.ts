@@ -32,8 +32,9 @@ const isAboutTwoManagers = ({ Cause }): boolean => Cause.startsWith("with two ma
 async function report(...args: readonly string[]): Promise<DoctorReport> {
   const found = await runDoctor(...args);
   // Ignore findings about the kernel's neighbor (ARP) tables. The lab shares them with the real host, so the test
-  // cannot control their limits.
-  const Findings = found.Findings.filter((item) => item.Check !== "neighbour-table" && !isAboutTwoManagers(item));
+  // cannot control their limits. The lab also has no backups or alerts.
+  const ignoredChecks = ["neighbour-table", "backups", "alerts"];
+  const Findings = found.Findings.filter((item) => !ignoredChecks.includes(item.Check) && !isAboutTwoManagers(item));
   return { ...found, Findings };
 }
 
