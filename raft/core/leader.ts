@@ -21,6 +21,7 @@ export function tickLeader(state: RaftState): void {
   }
   if (state.role === "leader" && state.heartbeatElapsed >= state.options.heartbeatTicks) {
     state.heartbeatElapsed = 0;
+    state.reads.forgetResponders();
     broadcastHeartbeat(state);
   }
 }
@@ -61,7 +62,19 @@ export function requestReadIndex(state: RaftState, id: number): void {
   state.reads.add(id, state.log.committed);
   // A sole voter forms a quorum on its own.
   releaseReads(state);
-  if (state.reads.waiting) broadcastHeartbeat(state);
+  if (state.reads.waiting) broadcastHeartbeat(state, selectReadQuorum(state));
+}
+
+/**
+ * Returns the members that confirmed the previous read first, or undefined for all members. A series of reads then
+ * costs the other members nothing. If a selected member fails, the next periodic heartbeat confirms the pending reads.
+ */
+function selectReadQuorum({ id, options, reads, tracker }: RaftState): ReadonlySet<number> | undefined {
+  if (options.usesFastestReadQuorum !== true) return undefined;
+  const { responders } = reads;
+  return tracker.getQuorumValue((member) => Number(member === id || responders.has(member))) === 1
+    ? responders
+    : undefined;
 }
 
 /** Like `requestReadIndex`, but completes immediately while the leader holds a valid lease. */

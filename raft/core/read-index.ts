@@ -14,6 +14,16 @@ export class ReadIndexTracker {
   #lastSequence = 0;
   #pendingReads: PendingRead[] = [];
   readonly #acknowledgedSequences = new Map<number, number>();
+  #responders: ReadonlySet<number> = new Set();
+
+  /** The members that had responded when the latest read was confirmed. Empty after `forgetResponders`. */
+  get responders(): ReadonlySet<number> {
+    return this.#responders;
+  }
+
+  forgetResponders(): void {
+    this.#responders = new Set();
+  }
 
   /**
    * The sequence number of the newest pending read or heartbeat round (see `mark`), or 0 if there is none. Every
@@ -54,7 +64,10 @@ export class ReadIndexTracker {
   /** Removes and returns all reads up to `sequence`. Call this once a quorum has confirmed that sequence number. */
   takeUpTo(sequence: number): readonly { readonly id: number; readonly index: number }[] {
     const confirmedReads = this.#pendingReads.filter((read) => read.sequence <= sequence);
-    if (confirmedReads.length > 0) this.#pendingReads = this.#pendingReads.filter((read) => read.sequence > sequence);
+    if (confirmedReads.length === 0) return [];
+    this.#pendingReads = this.#pendingReads.filter((read) => read.sequence > sequence);
+    const members = [...this.#acknowledgedSequences.keys()];
+    this.#responders = new Set(members.filter((member) => this.acknowledgedBy(member) >= sequence));
     return confirmedReads.map(({ id, index }) => ({ id, index }));
   }
 }

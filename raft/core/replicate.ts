@@ -73,10 +73,11 @@ export function sendAppend(
   return true;
 }
 
-export function broadcastHeartbeat(state: RaftState): void {
+export function broadcastHeartbeat(state: RaftState, receivers?: ReadonlySet<number>): void {
   const { leaseTicks } = state.options;
   if (leaseTicks > 0) state.lease.recordHeartbeat(state.reads.mark(), state.now, state.now - leaseTicks);
   forEachPeer(state, (id, progress) => {
+    if (receivers?.has(id) === false) return;
     // Cap the commit index at the match index, because the follower's entries after that index may come from another
     // leader.
     const commit = Math.min(progress.match, state.log.committed);

@@ -247,6 +247,11 @@ export interface CoreOptions {
    */
   readonly leaseTicks: number;
   /**
+   * Between two periodic heartbeats, sends the heartbeats for further reads only to the quorum that responded first.
+   * By default, every read sends a heartbeat to all members.
+   */
+  readonly usesFastestReadQuorum?: boolean;
+  /**
    * Controls when a leader steps down once it is no longer a voter. "never": only when another member is elected.
    * "at-once": immediately, even if the leader has entries that no other member has. "after-handover": once a successor
    * has caught up.

@@ -113,6 +113,7 @@ export function buildCoreOptions(settings: Settings): CoreOptions {
     slownessMax,
     preVote: true,
     checkQuorum: true,
+    usesFastestReadQuorum: true,
     leaseTicks: settings.leaseReads ? getLeaseTicks(settings.electionTicks) : 0,
     stepDownOnRemoval: "after-handover",
     checkChanges: true,

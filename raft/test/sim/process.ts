@@ -405,6 +405,7 @@ function coreOptions(id: number, { profile, faultsEnabled }: SimContext): CoreOp
     slownessMax,
     preVote: profile.preVote || forceElectionGuards,
     checkQuorum: profile.checkQuorum || forceElectionGuards,
+    usesFastestReadQuorum: true,
     leaseTicks: profile.leaseMembers.includes(id) ? profile.leaseTicks : 0,
     stepDownOnRemoval: "after-handover",
     checkChanges: true,
