@@ -21,6 +21,10 @@ export function installDockerCompose(): Promise<string> {
   return install("docker-compose", "docker-compose>=5");
 }
 
+export function installNomad(): Promise<string> {
+  return install("nomad", "nomad>=1.11");
+}
+
 export function findOrInstallActionlint(): Promise<string> {
   return findOrInstall("actionlint", "actionlint");
 }

@@ -1,4 +1,4 @@
-import { Pool } from "undici";
+import { type buildConnector, Pool } from "undici";
 
 /**
  * An HTTP client with persistent connections, so that connection setup is not measured. This client needs less than
@@ -7,8 +7,10 @@ import { Pool } from "undici";
 export class RestClient {
   readonly #pool: Pool;
 
-  constructor(socketPath: string, connections: number) {
-    this.#pool = new Pool("http://localhost", { connections, socketPath });
+  /** `server` is the path of a Unix socket, or a function that opens a connection. */
+  constructor(server: string | buildConnector.connector, connections: number) {
+    const transport = typeof server === "string" ? { socketPath: server } : { connect: server };
+    this.#pool = new Pool("http://localhost", { connections, ...transport });
   }
 
   /** Returns the status and the parsed body. Rejects if the connection fails or the request exceeds `timeoutMs`. */

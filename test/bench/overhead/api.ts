@@ -1,8 +1,10 @@
 import { realClock } from "../../../base/io/real.ts";
 import { measureSeconds } from "../../e2e/harness/cluster.ts";
-import { type Cluster, findManagers, skeinCluster, swarmCluster } from "../cluster.ts";
-import { quantile, RestClient, serviceSpec } from "../rest-client.ts";
+import { skeinCluster, swarmCluster } from "../cluster.ts";
+import { quantile, type RestClient } from "../rest-client.ts";
 import type { Benchmark, Row } from "../run.ts";
+import { type ApiTarget, createDockerTarget, createNomadTarget } from "./api-targets.ts";
+import { NomadServers } from "./nomad.ts";
 
 interface Measurement {
   readonly what: string;
@@ -10,15 +12,18 @@ interface Measurement {
   readonly clients: number;
   readonly unit: "ms" | "per second";
   readonly target: string;
-  readonly measure: (rest: RestClient, clients: number) => Promise<number>;
+  readonly measure: (target: ApiTarget, rest: RestClient, clients: number) => Promise<number>;
 }
 
+const managers = ["leader", "follower"] as const;
 const sequentialCreates = 50;
 const createsPerClient = 10;
-const readsPerClient = 200;
+const readsPerClient = { burst: 200, sustained: 600 } as const;
+/** The smallest Nomad job has almost this size. Environment variables bring each object that is read to this size. */
+const objectBytes = 3_000;
 
 const measurements: readonly Measurement[] = [
-  ...(["leader", "follower"] as const).map(
+  ...managers.map(
     (manager): Measurement => ({
       what: `one create on a ${manager}`,
       manager,
@@ -33,97 +38,117 @@ const measurements: readonly Measurement[] = [
     manager: "leader",
     clients: 32,
     unit: "per second",
-    target: "at least 5",
-    measure: measureCreateRate,
+    target: "at least 5 times Swarm",
+    measure: (target, rest, clients) => measureRate(clients, createsPerClient, () => target.create(rest)),
   },
-  ...(["leader", "follower"] as const).map(
-    (manager): Measurement => ({
-      what: `reads with 8 clients on a ${manager}`,
-      manager,
-      clients: 8,
-      unit: "per second",
-      target: "at least 1",
-      measure: measureReadRate,
-    }),
-  ),
+  ...listReadMeasurements(readsPerClient.burst),
 ];
 
+function listReadMeasurements(perClient: number): readonly Measurement[] {
+  return managers.map((manager) => ({
+    what: `reads with 8 clients on a ${manager}`,
+    manager,
+    clients: 8,
+    unit: "per second",
+    target: "at least 1",
+    async measure(target, rest, clients) {
+      const path = await createObjectToRead(target, rest);
+      return await measureRate(clients, perClient, () => rest.requestOk("GET", path));
+    },
+  }));
+}
+
 /**
- * Sends the same requests to Skein and Swarm. The first round is reported separately: V8 has optimized little by then,
- * as on a manager that serves a few requests a minute. The services have no replicas.
+ * Sends equivalent requests to Skein, Swarm and Nomad. The first round is reported separately: V8 has optimized little
+ * by then, as on a manager that serves a few requests a minute. Longer rounds of reads follow the warm rounds.
  */
 export function compareApi(warmRounds: number): Benchmark {
   return async (reportProgress) => {
-    const results = measurements.map((measurement) => ({ measurement, rounds: [] as Round[] }));
-    for (let round = 0; round <= warmRounds; round += 1) {
-      reportProgress(`round ${round}`);
-      for (const { measurement, rounds } of results) {
-        // Alternate the order to avoid bias from the preceding run.
-        const earlySwarm = round % 2 === 1 ? await measureOn(swarmCluster, measurement) : undefined;
-        const skein = await measureOn(skeinCluster, measurement);
-        rounds.push({ skein, swarm: earlySwarm ?? (await measureOn(swarmCluster, measurement)) });
+    const nomad = new NomadServers(swarmCluster.lab);
+    const targets = [
+      createDockerTarget("Skein", skeinCluster),
+      createDockerTarget("Swarm", swarmCluster),
+      createNomadTarget(nomad),
+    ];
+    const measurePhase = async (phase: string, count: number, list: readonly Measurement[]): Promise<Row[]> => {
+      const results = list.map((measurement) => ({ measurement, rounds: [] as Round[] }));
+      for (let round = 0; round < count; round += 1) {
+        reportProgress(`${phase}: ${round + 1} of ${count}`);
+        for (const { measurement, rounds } of results) rounds.push(await measureRound(targets, measurement, round));
       }
+      return results.map(({ measurement, rounds }) => toRow(measurement, phase, rounds));
+    };
+    try {
+      await nomad.start();
+      return [
+        ...(await measurePhase("first round", 1, measurements)),
+        ...(await measurePhase("warm", warmRounds, measurements)),
+        ...(await measurePhase("sustained", warmRounds, listReadMeasurements(readsPerClient.sustained))),
+      ];
+    } finally {
+      await nomad.stop();
     }
-    return results.flatMap(({ measurement, rounds }) => [
-      toRow(measurement, "first round", rounds.slice(0, 1)),
-      toRow(measurement, "warm", rounds.slice(1)),
-    ]);
   };
 }
 
-interface Round {
-  readonly skein: number;
-  readonly swarm: number;
+/** The result of each target, by name. */
+type Round = ReadonlyMap<string, number>;
+
+async function measureRound(targets: readonly ApiTarget[], measurement: Measurement, round: number): Promise<Round> {
+  const { manager, clients, measure } = measurement;
+  const results = new Map<string, number>();
+  // Rotate the order to avoid bias from the preceding run.
+  const first = round % targets.length;
+  for (const target of [...targets.slice(first), ...targets.slice(0, first)]) {
+    const rest = await target.connect(manager, clients);
+    try {
+      results.set(target.name, await measure(target, rest, clients));
+    } finally {
+      await target.clear(rest).finally(() => rest.close());
+    }
+  }
+  return results;
 }
 
 function toRow({ what, unit, target }: Measurement, phase: string, rounds: readonly Round[]): Row {
   const median = (of: (round: Round) => number): number => quantile(rounds.map(of), 0.5);
-  const format = (value: number): string => (unit === "ms" ? `${value.toFixed(1)} ms` : `${value.toFixed(0)}/s`);
-  const ratio = median(({ skein, swarm }) => skein / swarm);
+  const get = (round: Round, name: string): number => round.get(name) ?? Number.NaN;
+  const format = (name: string): string => {
+    const value = median((round) => get(round, name));
+    return unit === "ms" ? `${value.toFixed(1)} ms` : `${value.toFixed(0)}/s`;
+  };
+  const references = ["Swarm", "Nomad"].map(
+    (name) => `${name} ${format(name)}, ratio ${median((round) => get(round, "Skein") / get(round, name)).toFixed(2)}`,
+  );
   return {
     what: `${what}, ${phase}`,
-    result: format(median(({ skein }) => skein)),
-    details: `Swarm ${format(median(({ swarm }) => swarm))}, ratio ${ratio.toFixed(2)} (target: ${target})`,
+    result: format("Skein"),
+    details: `${references.join("; ")} (target: ${target})`,
   };
 }
 
-async function measureOn(cluster: Cluster, { manager, clients, measure }: Measurement): Promise<number> {
-  const rest = new RestClient(cluster.socketOf((await findManagers(cluster))[manager]), clients);
-  try {
-    return await measure(rest, clients);
-  } finally {
-    const filters = encodeURIComponent(JSON.stringify({ name: { "api-": true } }));
-    const services = (await rest.requestOk("GET", `/services?filters=${filters}`)) as readonly { ID: string }[];
-    await Promise.all(services.map(({ ID }) => rest.requestOk("DELETE", `/services/${ID}`)));
-    await rest.close();
-  }
-}
-
-let serviceCount = 0;
-
-async function createService(rest: RestClient): Promise<string> {
-  const name = `api-${serviceCount++}`;
-  await rest.requestOk("POST", "/services/create", serviceSpec(name, 0));
-  return name;
-}
-
-async function measureCreateLatency(rest: RestClient): Promise<number> {
+async function measureCreateLatency(target: ApiTarget, rest: RestClient): Promise<number> {
   const times: number[] = [];
   while (times.length < sequentialCreates) {
     const started = realClock.monotonic();
-    await createService(rest);
+    await target.create(rest);
     times.push(realClock.monotonic() - started);
   }
   return quantile(times, 0.5);
 }
 
-function measureCreateRate(rest: RestClient, clients: number): Promise<number> {
-  return measureRate(clients, createsPerClient, () => createService(rest));
-}
-
-async function measureReadRate(rest: RestClient, clients: number): Promise<number> {
-  const path = `/services/${await createService(rest)}`;
-  return await measureRate(clients, readsPerClient, () => rest.requestOk("GET", path));
+/** Creates an object whose JSON has about `objectBytes`, and returns its path. */
+async function createObjectToRead(target: ApiTarget, rest: RestClient): Promise<string> {
+  const measureBytes = async (path: string): Promise<number> =>
+    JSON.stringify(await rest.requestOk("GET", path)).length;
+  const bytesPerVariable = 50;
+  const length = (objectBytes - (await measureBytes(await target.create(rest, {})))) / bytesPerVariable;
+  const variables = Array.from({ length }, (_, at) => [`VARIABLE_${100 + at}`, "x".repeat(34)] as const);
+  const path = await target.create(rest, Object.fromEntries(variables));
+  const bytes = await measureBytes(path);
+  if (Math.abs(bytes / objectBytes - 1) > 0.1)
+    throw new Error(`${target.name} returned ${bytes} bytes instead of about ${objectBytes}`);
+  return path;
 }
 
 async function measureRate(clients: number, perClient: number, request: () => Promise<unknown>): Promise<number> {
