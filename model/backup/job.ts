@@ -224,6 +224,8 @@ export const stateFileName = "swarm.age";
 export const completeTag = "complete";
 /** The age at which restic considers a lock stale. A running restic process refreshes its lock every five minutes. */
 export const staleLockAgeMs = 30 * 60_000;
+/** A node stops a job that holds a lock if no leader has polled it for this long. The next poll starts it again. */
+export const jobLeaseMs = 60_000;
 
 /**
  * A snapshot in the format of `restic snapshots --json`. A node may add its own tags, such as the owner of a volume's
@@ -244,6 +246,13 @@ export interface JobPoll {
   readonly waitMs: number;
   /** The host names of nodes that may have left a lock in the repository, and that a user has removed since. */
   readonly removedHosts?: readonly string[];
+  readonly expiredLeases?: readonly ExpiredLease[];
+}
+
+/** A node that is down or removed, and has stopped its jobs since. Its locks from before `endedAt` are stale. */
+export interface ExpiredLease {
+  readonly hostname: string;
+  readonly endedAt: Instant;
 }
 
 export interface JobReport {

@@ -319,6 +319,8 @@ describe("restic", () => {
     { minutes: 11, removedHosts: ["w9"], isRemoved: true },
     { minutes: 4, removedHosts: ["w9"], isRemoved: false },
     { minutes: 11, removedHosts: ["w8"], isRemoved: false },
+    { minutes: 2, removedHosts: [], leaseEndedMinutesAgo: 1, isRemoved: true },
+    { minutes: 1, removedHosts: [], leaseEndedMinutesAgo: 2, isRemoved: false },
   ])("removes a lock of w9 after $minutes minutes and the removal of $removedHosts: $isRemoved", async (row) => {
     const { snapshotIds = [] } = await node.run(live);
     const lock = JSON.stringify({ time: new Date(Date.now() - row.minutes * 60_000), hostname: "w9", pid: 7 });
@@ -329,7 +331,9 @@ describe("restic", () => {
       *" cat lock"*) echo '${lock}'; exit;;
       *" unlock --remove-all"*) touch ${unlocked};;
     esac`);
-    const poll = { id: node.assign({ kind: "commit", snapshotIds }), waitMs: 20, removedHosts: row.removedHosts };
+    const { removedHosts, leaseEndedMinutesAgo: ago } = row;
+    const expiredLeases = ago === undefined ? [] : [{ hostname: "w9", endedAt: Date.now() - ago * 60_000 }];
+    const poll = { id: node.assign({ kind: "commit", snapshotIds }), waitMs: 20, removedHosts, expiredLeases };
     await until("the job to wait or end", async () => {
       const { state, isLocked } = await node.query<JobReport>("backupJob", poll);
       return state === "complete" || isLocked === true;
@@ -349,7 +353,7 @@ describe("restic", () => {
     await until("the job to wait", async () => (await node.poll(id, 20)).message?.includes("process 7 on w9") === true);
     expect(existsSync(`${node.directory}/unlocked`)).toBe(false);
     const expiry = new Date(Date.parse(JSON.parse(lock).time) + 30 * 60_000).toISOString().slice(0, 19);
-    expect((await node.poll(id, 20)).message).toContain(`Skein removes the lock automatically at ${expiry}Z`);
+    expect((await node.poll(id, 20)).message).toContain(`Skein removes the lock automatically by ${expiry}Z`);
   });
 
   test("reports the cause only once when restic has retried its writes to a full target", async () => {

@@ -16,7 +16,7 @@ import type {
   Snapshot,
   SnapshotQuery,
 } from "../../../model/backup/job.ts";
-import { longPauseChoices } from "../../../model/backup/job.ts";
+import { jobLeaseMs, longPauseChoices } from "../../../model/backup/job.ts";
 import type { RepositoryAccess } from "../../../model/backup/target.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import {
@@ -37,6 +37,7 @@ import { exportSnapshot } from "./export.ts";
 import { installVolumes } from "./install-job.ts";
 import { loadDump } from "./load-job.ts";
 import { convertOlderInstall } from "./migration.ts";
+import type { FailedHosts } from "./restic/locks.ts";
 import { Repository, type RepositoryOptions } from "./restic/repository.ts";
 import { Restic, type ResticOptions } from "./restic/restic.ts";
 import { removeStagingResources, restoreBackup } from "./restore-job.ts";
@@ -78,13 +79,15 @@ interface ActiveJob {
     message?: string | undefined;
     isLocked?: boolean;
   };
+  /** Stops the job unless a poll refreshes it. Absent if the job takes no repository lock. */
+  readonly lease: NodeJS.Timeout | undefined;
   /** From the latest poll. */
-  removedHosts: readonly string[];
+  failedHosts: FailedHosts;
 }
 
 interface RepositoryUse
   extends Pick<RepositoryOptions, "signal">,
-    Partial<Pick<RepositoryOptions, "onLockWait" | "getRemovedHosts">>,
+    Partial<Pick<RepositoryOptions, "onLockWait" | "getFailedHosts">>,
     Pick<ResticOptions, "onRetry"> {
   /**
    * The name of a temporary cache that replaces the node's cache. `--no-cache` would also read everything from the
@@ -218,13 +221,14 @@ export class BackupRunner {
     await rm(this.#options.directory, { recursive: true, force: true });
   }
 
-  async #poll({ id, repository, waitMs, removedHosts = [] }: JobPoll): Promise<JobReport> {
+  async #poll({ id, repository, waitMs, ...failedHosts }: JobPoll): Promise<JobReport> {
     const jobCompletion = withTimeout(waitMs, this.#options.signal, async (signal) => {
       while (this.#items?.has(id) !== true) await abortable(this.#itemsChanged.promise, signal);
       const item = this.#items.get(id);
       if (item === undefined || this.#store.reports.has(id) || this.#options.signal.aborted) return;
-      const job = this.#activeJobs.get(id) ?? this.#start(item, repository);
-      job.removedHosts = removedHosts;
+      const job = this.#activeJobs.get(id) ?? this.#start(item, repository, waitMs);
+      job.failedHosts = failedHosts;
+      job.lease?.refresh();
       await abortable(job.ended, signal);
     });
     await jobCompletion.catch(() => undefined); // On a timeout, respond with the job's current progress.
@@ -240,7 +244,7 @@ export class BackupRunner {
     );
   }
 
-  #start(item: BackupJobItem, access: RepositoryAccess): ActiveJob {
+  #start(item: BackupJobItem, access: RepositoryAccess, pollMs: number): ActiveJob {
     const { id, runId } = item;
     const { log } = this.#options;
     const cancellation = new AbortController();
@@ -270,13 +274,18 @@ export class BackupRunner {
         log("error", "failed to save the result of a backup job", { reason: getErrorMessage(error) });
       });
     };
+    // The leader removes this node's locks after the lease, so a disconnected node must not keep writing.
+    const expire = (): void => cancellation.abort(new Error("no leader has polled the job"));
+    const takesLock = !["restore", "load", "install"].includes(item.job.kind);
+    const lease = takesLock ? setTimeout(expire, pollMs + jobLeaseMs) : undefined;
     const ended = finish().finally(() => {
+      clearTimeout(lease);
       this.#activeJobs.delete(id);
-      this.#uploads.delete(id);
+      if (this.#store.reports.has(id) || this.#items?.has(id) !== true) this.#uploads.delete(id);
       this.cleanUp();
     });
     const isInstall = item.job.kind === "install";
-    const job = { runId, repository, isInstall, cancellation, ended, progress, removedHosts: [] };
+    const job = { runId, repository, isInstall, cancellation, ended, progress, lease, failedHosts: {} };
     this.#activeJobs.set(id, job);
     return job;
   }
@@ -321,7 +330,7 @@ export class BackupRunner {
         progress.isLocked = reason !== undefined;
         onWait(reason);
       },
-      getRemovedHosts: () => this.#activeJobs.get(id)?.removedHosts ?? [],
+      getFailedHosts: () => this.#activeJobs.get(id)?.failedHosts,
     };
     if (job.kind === "restore" && job.history !== undefined)
       return await this.#options.withHistory(job.history, signal, (history) =>
@@ -410,13 +419,7 @@ export class BackupRunner {
 
   async #withRepository<Result>(
     access: RepositoryAccess,
-    {
-      emptyCache,
-      signal,
-      onRetry = () => undefined,
-      onLockWait = () => undefined,
-      getRemovedHosts = () => [],
-    }: RepositoryUse,
+    { emptyCache, signal, onRetry = () => undefined, onLockWait = () => undefined, getFailedHosts }: RepositoryUse,
     work: (repository: Repository) => Promise<Result>,
   ): Promise<Result> {
     const { directory, clock } = this.#options;
@@ -424,7 +427,7 @@ export class BackupRunner {
       emptyCache === undefined ? join(directory, "cache") : join(directory, temporaryCaches, emptyCache);
     const restic = await Restic.open(access, { ...this.#options, cacheDirectory, onRetry });
     try {
-      return await work(new Repository({ restic, clock, signal, onLockWait, getRemovedHosts }));
+      return await work(new Repository({ restic, clock, signal, onLockWait, getFailedHosts }));
     } finally {
       await restic.close();
       if (emptyCache !== undefined) await rm(cacheDirectory, { recursive: true, force: true });

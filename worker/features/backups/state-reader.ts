@@ -22,7 +22,7 @@ export async function readStateBackup(
   const cacheDirectory = join(secretDirectory, randomUUID());
   const restic = await Restic.open(access, { secretDirectory, cacheDirectory, environment: process.env });
   try {
-    const options = { restic, clock: realClock, signal, onLockWait: () => undefined, getRemovedHosts: () => [] };
+    const options = { restic, clock: realClock, signal, onLockWait: () => undefined };
     const repository = new Repository(options);
     const backups = findBackups((await repository.list([completeTag])) ?? [], undefined);
     const matches = backups.filter(({ id }) => id.startsWith(backupId ?? ""));

@@ -1,9 +1,13 @@
+import type { Instant } from "../../../../base/clock.ts";
 import type { NodeId } from "../../../../base/id.ts";
-import { staleLockAgeMs } from "../../../../model/backup/job.ts";
+import { type ExpiredLease, jobLeaseMs, staleLockAgeMs } from "../../../../model/backup/job.ts";
 import type { BackupRun } from "../../../../model/backup/run.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { getHostname } from "../../../../model/node/description.ts";
+import { hasOlderVersion } from "../../../../model/node/version.ts";
 import { backupUnlockQuery } from "../../../../model/parse/node-queries.ts";
 import type { Job, LeaderPort } from "../../../io/controller/controller.ts";
+import { isNodeLost } from "../../../operations/replica.ts";
 import { getRepositoryAccess } from "./repository.ts";
 
 /*
@@ -12,10 +16,34 @@ import { getRepositoryAccess } from "./repository.ts";
  */
 
 const unlockIntervalMs = 30_000;
+/** Covers a poll that was in transit, and the time that restic gets to exit. */
+const leaseMarginMs = 30_000;
 
-/** Returns the host names of the removed nodes that may have left a lock in the run's repository. */
+/**
+ * Returns the host names of the removed nodes that may have left a lock in the run's target. Any earlier run counts,
+ * because a restored cluster state has no record of the runs that the loss of the cluster has interrupted.
+ */
 export function listRemovedHosts(view: View, run: BackupRun): readonly string[] {
-  return [...findFailedNodes(view, run)].flatMap(([id, hostname]) => (view.node(id) === undefined ? hostname : []));
+  const hostnames = [...view.backupRuns()].flatMap(({ target, nodeId, hostname }) =>
+    target === run.target && nodeId !== undefined && view.node(nodeId) === undefined ? (hostname ?? []) : [],
+  );
+  return [...new Set(hostnames)];
+}
+
+/** Returns the failed nodes whose restic processes have exited, even if these nodes are only disconnected. */
+export function listExpiredLeases(view: View, run: BackupRun, now: Instant): readonly ExpiredLease[] {
+  const failedNodes = [...findFailedNodes(view, run)].filter(([id]) => isNodeLost(view, id));
+  const nodes = failedNodes.length === 0 ? [] : [...view.nodes()];
+  // The previous version has no leases.
+  if (nodes.some(({ description }) => hasOlderVersion(description))) return [];
+  return failedNodes.flatMap(([id, hostname]) => {
+    const lastPolls = [...view.backupRuns()].flatMap((other) =>
+      other.nodeId === id && other.state !== "queued" ? (other.endedAt ?? now) : [],
+    );
+    const endedAt = Math.max(...lastPolls) + jobLeaseMs + leaseMarginMs;
+    const hasNamesake = nodes.some((node) => !isNodeLost(view, node.id) && getHostname(node) === hostname);
+    return now < endedAt || hasNamesake ? [] : [{ hostname, endedAt }];
+  });
 }
 
 /** Makes each node that has returned remove its own lock, if the run is waiting for a lock. */

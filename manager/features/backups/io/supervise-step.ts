@@ -9,7 +9,7 @@ import type { BackupTarget, RepositoryAccess } from "../../../../model/backup/ta
 import type { NodeClient } from "../../../../model/node/query.ts";
 import { backupJobQuery } from "../../../../model/parse/node-queries.ts";
 import type { Job, LeaderPort } from "../../../io/controller/controller.ts";
-import { listRemovedHosts } from "./left-locks.ts";
+import { listExpiredLeases, listRemovedHosts } from "./left-locks.ts";
 import { getRepositoryAccess, listSnapshots } from "./repository.ts";
 import { sendClusterState } from "./send-state.ts";
 
@@ -86,8 +86,14 @@ export class StepPoller implements Job {
       await sendClusterState({ ...this.#port, signal }, client, { jobId: job.id, key: this.#getTarget().key });
       this.#stateSentTo = client;
     }
-    const removedHosts = listRemovedHosts(this.#port.view(), this.#run);
-    const poll: JobPoll = { id: job.id, repository: this.#getAccess(), waitMs: pollWaitMs, removedHosts };
+    const view = this.#port.view();
+    const poll: JobPoll = {
+      id: job.id,
+      repository: this.#getAccess(),
+      waitMs: pollWaitMs,
+      removedHosts: listRemovedHosts(view, this.#run),
+      expiredLeases: listExpiredLeases(view, this.#run, this.#port.getPlanningTime()),
+    };
     const report = await backupJobQuery.send(client, poll, signal);
     return this.#shouldStoreProgress(report) ? { kind: "reportBackupJob", id, jobId: job.id, report } : undefined;
   }

@@ -188,7 +188,7 @@ export class History {
     const restic = await Restic.open(getHistoryAccess(directory), options);
     try {
       const { clock } = options;
-      await work(new Repository({ restic, clock, signal, onLockWait: () => undefined, getRemovedHosts: () => [] }));
+      await work(new Repository({ restic, clock, signal, onLockWait: () => undefined }));
     } finally {
       await restic.close();
     }

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import type { Instant } from "../../../../base/clock.ts";
-import { staleLockAgeMs } from "../../../../model/backup/job.ts";
+import { type JobPoll, staleLockAgeMs } from "../../../../model/backup/job.ts";
 import { ResticError } from "./output.ts";
 import type { Restic } from "./restic.ts";
 
@@ -14,10 +14,11 @@ interface Lock {
 /** A node can be removed while it is only disconnected, so its lock must also have missed two refreshes. */
 const removedHostLockAgeMs = 10 * 60_000;
 
-export interface LockContext {
+/** The leader's evidence that the owner of a lock has failed. */
+export type FailedHosts = Pick<JobPoll, "removedHosts" | "expiredLeases">;
+
+export interface LockContext extends FailedHosts {
   readonly now: Instant;
-  /** See `JobPoll`. */
-  readonly removedHosts: readonly string[];
   readonly signal: AbortSignal;
 }
 
@@ -28,7 +29,7 @@ export interface LockContext {
  */
 export async function removeStaleLocks(
   restic: Restic,
-  { now, removedHosts, signal }: LockContext,
+  { now, removedHosts = [], expiredLeases = [], signal }: LockContext,
 ): Promise<string | undefined> {
   const getExpiry = (lock: Lock): Instant =>
     Date.parse(lock.time) + (removedHosts.includes(lock.hostname) ? removedHostLockAgeMs : staleLockAgeMs);
@@ -42,7 +43,11 @@ export async function removeStaleLocks(
     const commandLine = isLocal
       ? await readFile(`/proc/${lock.pid}/cmdline`, "utf8").catch(() => undefined)
       : undefined;
-    if (isLocal ? /^[^\0]*restic[^\0/]*\0/.test(commandLine ?? "") : now <= getExpiry(lock)) validLocks.push(lock);
+    const hasEnded = expiredLeases.some(
+      (lease) => lease.hostname === lock.hostname && Date.parse(lock.time) <= lease.endedAt,
+    );
+    if (isLocal ? /^[^\0]*restic[^\0/]*\0/.test(commandLine ?? "") : !hasEnded && now <= getExpiry(lock))
+      validLocks.push(lock);
     needsForce ||= !isLocal || commandLine !== undefined;
   }
   const [newest] = validLocks.sort((left, right) => getExpiry(right) - getExpiry(left));
@@ -58,7 +63,7 @@ function describeLock({ pid, hostname: host, time }: Lock, expiresAt: Instant): 
   const lockedAt = Date.parse(time);
   return (
     `process ${pid} on ${host} has held the repository lock since ${format(lockedAt)}; if that process or host has failed, ` +
-    `Skein removes the lock automatically at ${format(expiresAt)}; to continue sooner, make sure that ` +
+    `Skein removes the lock automatically by ${format(expiresAt)}; to continue sooner, make sure that ` +
     `the process has ended or ${host} is powered off, and run "restic unlock --remove-all" (see "skein backup password --help")`
   );
 }

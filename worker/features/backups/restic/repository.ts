@@ -5,7 +5,7 @@ import type { Clock, Instant } from "../../../../base/clock.ts";
 import { wait } from "../../../../base/io/wait.ts";
 import { completeTag, isOutOfSpace, type Snapshot } from "../../../../model/backup/job.ts";
 import type { VolumeDirectory } from "../../../io/volumes/local-directory.ts";
-import { removeStaleLocks } from "./locks.ts";
+import { type FailedHosts, removeStaleLocks } from "./locks.ts";
 import {
   isLocked,
   isMissingRepository,
@@ -56,8 +56,8 @@ export interface RepositoryOptions {
    * undefined when the wait is over.
    */
   onLockWait(reason: string | undefined): void;
-  /** See `JobPoll`. The result can change during a wait. */
-  getRemovedHosts(): readonly string[];
+  /** The result can change during a wait. */
+  getFailedHosts?: (() => FailedHosts | undefined) | undefined;
 }
 
 /** restic exits with this code if it stored a snapshot but could not read some of the files. */
@@ -256,8 +256,8 @@ export class Repository {
 
   /** Returns the description of a valid lock, if there is one. Nothing is removed in that case. */
   removeStaleLocks(): Promise<string | undefined> {
-    const { restic, clock, signal, getRemovedHosts } = this.#options;
-    return removeStaleLocks(restic, { now: clock.now(), removedHosts: getRemovedHosts(), signal });
+    const { restic, clock, signal, getFailedHosts } = this.#options;
+    return removeStaleLocks(restic, { now: clock.now(), ...getFailedHosts?.(), signal });
   }
 
   /** Runs `work`, and retries for as long as it fails because the repository is locked. */
