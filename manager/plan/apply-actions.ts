@@ -228,7 +228,7 @@ export function withDesiredState(task: Task, desired: DesiredState, now: Instant
   return { ...stoppingTask, status: { ...task.status, state: "shutdown", timestamp: now, message: "shutdown" } };
 }
 
-function rollBack(
+export function rollBack(
   draft: Draft,
   service: ConfiguredService,
   { message, paused }: Action & { readonly kind: "rollBack" },

@@ -1,6 +1,18 @@
+import type { ServiceId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
 import { isSameImage } from "../service/same-image.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { cancelledError } from "./run.ts";
+
+/** Whether a replica's backup before a new image has failed, and no backup of that replica has succeeded since. */
+export function hasFailedBackupBeforeUpdate(view: Pick<View, "backupRuns" | "backupSchedule">, id: ServiceId): boolean {
+  const slots = view.backupSchedule(id)?.slots ?? {};
+  return [...view.backupRuns()].some(({ service, slot, state, error, precedes, meta }) => {
+    if (service?.id !== id || precedes?.kind !== "update" || state !== "failed" || error === cancelledError)
+      return false;
+    return slots[slot]?.failures?.backup !== undefined && (slots[slot].lastGoodAt ?? 0) <= meta.createdAt;
+  });
+}
 
 /** Returns the end of a rollback's message, which names each replica's last backup with the older image, or "". */
 export function offerBackups(view: Pick<View, "backupRuns">, { Name, Mode }: ServiceSpec, olderImage: string): string {

@@ -67,7 +67,10 @@ export interface BackupRun
     | {
         readonly kind: "update";
         readonly specVersion: number;
-        readonly until: Instant;
+        /** Absent if the backup had started before the update. */
+        readonly until?: Instant;
+        /** The new image, if the update must fail when this backup fails. */
+        readonly guardedImage?: string;
         /** Unless the replica runs, the backup copies its files, and keeps it stopped until then. */
         readonly replicaState: "running" | "stopped" | "crashed";
       };
@@ -94,6 +97,8 @@ export interface BackupRun
  * - prune: list, forget
  */
 export type RunStep = "warmUp" | "stopping" | "store" | "commit" | "list" | "forget" | "restore" | "install";
+
+export const cancelledError = "the run was cancelled";
 
 export function isUnfinished({ state }: BackupRun): boolean {
   return state === "queued" || state === "running";

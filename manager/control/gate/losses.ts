@@ -9,6 +9,7 @@ import { listDowngrades } from "./images.ts";
 import { listRevertedSecrets } from "./secrets.ts";
 import { listCrossStackNames } from "./short-names.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
+import { listUnprotectedUpgrade } from "./upgrades.ts";
 import { listLostVariables } from "./variables.ts";
 
 /**
@@ -22,6 +23,7 @@ export function* listLosses(transition: Transition): Pausable<readonly Loss[]> {
     ...listLostAnonymousVolumes(transition),
     ...listHiddenDirectories(transition),
     ...listDowngrades(transition),
+    ...changed.flatMap((change) => listUnprotectedUpgrade(transition, change)),
     ...listRevertedSecrets(transition),
     ...changed.flatMap(listLostMajority),
     ...(yield* listLostAccess(transition)),

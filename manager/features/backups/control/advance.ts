@@ -1,7 +1,7 @@
 import { type Instant, never } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import { formatWaitTime } from "../../../../base/duration.ts";
-import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
+import { type BackupRun, cancelledError, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
 import {
   backupLabel,
   defaultMaxDowntimeMs,
@@ -16,7 +16,7 @@ import { findLastNode } from "../../../volume/slot-data.ts";
 import { findBackupFirstError } from "./backup-first.ts";
 import { getDowntimeError, getDowntimeLimit, isStoppedByRun } from "./hold.ts";
 import { findBusyUntil } from "./node-slots.ts";
-import { cancelledError, finishRun, listUnfinishedRuns, recordDelay } from "./runs.ts";
+import { finishRun, listUnfinishedRuns, recordDelay } from "./runs.ts";
 import { advanceSchedules } from "./schedules.ts";
 import {
   type AdvanceContext,
@@ -52,7 +52,8 @@ export function advanceBackups(draft: Draft, context: AdvanceContext): Instant {
     if (run.state === "queued")
       applyOrFailRun(draft, run, context, (nested) => wakeTimes.push(tryStartRun(nested, run, context)));
   }
-  for (const { precedes } of listUnfinishedRuns(draft)) if (precedes?.kind === "update") wakeTimes.push(precedes.until);
+  for (const { precedes } of listUnfinishedRuns(draft))
+    if (precedes?.kind === "update") wakeTimes.push(precedes.until ?? never);
   return wakeTimes.reduce((earliest, time) => Math.min(earliest, time));
 }
 

@@ -115,7 +115,7 @@ describe.each(Object.entries(outages))("a %s database", (name, takeDown) => {
     );
   });
 
-  test("starts after a limited wait if the backup makes no progress", () => {
+  test("returns to its image after a limited wait if the backup makes no progress", () => {
     const simulation = deploy();
     const changes = takeDown(simulation);
     simulation.node("w1").work = () => undefined;
@@ -124,7 +124,8 @@ describe.each(Object.entries(outages))("a %s database", (name, takeDown) => {
     simulation.changeLeader((name === "crashed" ? 30_000 : 5 * minuteMs) - 1_000);
     expect([simulation.runs[0]?.state, listImages(simulation)]).toEqual(["running", []]);
     simulation.changeLeader(1_000);
-    expect(listImages(simulation.settle())).toEqual(["postgres:17"]);
+    expect(simulation.settle().service.automaticRollback?.image).toBe("postgres:17");
+    expect(listImages(simulation)).not.toContain("postgres:17");
   });
 });
 
@@ -138,13 +139,13 @@ function stall(): Simulation {
 }
 
 test.each([5 * minuteMs, -60 * minuteMs])(
-  "continues the update, with an alert, when the clock has moved by %i ms",
+  "rolls back the update, with an alert, when the clock has moved by %i ms",
   (ms) => {
     const simulation = stall();
     simulation.changeLeader(ms);
-    expect(listImages(simulation.settle())).toEqual(["postgres:17"]);
+    expect(listImages(simulation.settle())).toEqual(["postgres:16"]);
     const problems = findServiceBackupProblems(simulation.state, simulation.service, simulation.leader.now);
-    expect(problems.map(({ cause }) => cause)).toContainEqual(expect.stringContaining("continued without this backup"));
+    expect(problems.map(({ cause }) => cause)).toContainEqual(expect.stringContaining("did not finish within"));
   },
 );
 
@@ -154,10 +155,10 @@ test("continues the update at once if the user cancels the backup", () => {
   expect(listImages(simulation.settle())).toEqual(["postgres:17"]);
 });
 
-test("discards the backup if the task exits, because its replacement may convert the files", () => {
+test("discards the backup and rolls back if the task exits, because its replacement could convert the files", () => {
   const simulation = stall();
   crash(simulation);
-  expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17"]);
+  expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:16"]);
   expect([simulation.runs[0]?.error, simulation.backups]).toEqual([expect.stringContaining("has stopped"), []]);
 });
 

@@ -4,6 +4,7 @@ import { formatWaitTime } from "../../../../base/duration.ts";
 import { SkeinError } from "../../../../base/error.ts";
 import type { ServiceId } from "../../../../base/id.ts";
 import { findBackupTarget } from "../../../../model/backup/coverage.ts";
+import { hasFailedBackupBeforeUpdate } from "../../../../model/backup/image-backups.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
 import { type BackupRun, getRunSubject } from "../../../../model/backup/run.ts";
 import type { View } from "../../../../model/cluster/view.ts";
@@ -11,6 +12,7 @@ import { isBackupOff } from "../../../../model/labels/features/backups.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getRequestedService, isReplica } from "../../../../model/release/hold.ts";
 import { isDatabaseService } from "../../../../model/service/database-service.ts";
+import { automaticUpdateAuthor } from "../../../../model/service/follow.ts";
 import { isSameImage } from "../../../../model/service/same-image.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
 import { findPreview } from "../../../../model/stack/preview.ts";
@@ -33,6 +35,8 @@ import { findDuplicateRun, queueRun, type RunContext } from "./runs.ts";
 const maxUpdateDelayMs = 5 * 60_000;
 /** The new image may be the fix for a crash. */
 const maxUpdateDelaysMs = { running: maxUpdateDelayMs, stopped: maxUpdateDelayMs, crashed: 30_000 };
+/** For this long, a manual backup takes the place of a backup that does not finish within those limits. */
+const manualBackupValidityMs = 60 * 60_000;
 
 /** A preview's data is disposable. A restored cluster may be a drill, which must not write to production's repositories. */
 export function findAutomaticTarget(view: View, { spec }: ConfiguredService): string | undefined {
@@ -57,6 +61,9 @@ export function backUpBeforeUpdate(draft: Draft, before: ConfiguredService, cont
     return;
   if (findScheduledTarget(draft, before) === undefined) return;
   const idleState = isStopped(before.spec) || before.spec.Mode.Replicated?.Replicas === 0 ? "stopped" : "crashed";
+  // The gate has asked the user in this case. Nobody is asked before an automatic update.
+  const isRiskAccepted =
+    hasFailedBackupBeforeUpdate(draft, before.id) && current.revision?.by !== automaticUpdateAuthor;
   for (const slot of listBackupSlots(draft, before)) {
     const running = listRunningTasks(draft, { service: before, slot });
     const replicaState = running.length > 0 ? "running" : idleState;
@@ -68,11 +75,20 @@ export function backUpBeforeUpdate(draft: Draft, before: ConfiguredService, cont
     const target = service && findAutomaticTarget(draft, service);
     if (service === undefined || target === undefined || !isOtherImage(service.spec.TaskTemplate)) continue;
     const until = context.now + maxUpdateDelaysMs[replicaState];
-    const precedes = { kind: "update", specVersion: service.specVersion, until, replicaState } as const;
+    const isOptional = isRiskAccepted || hasRecentManualBackup(draft, { service, slot }, context.now);
+    const guard = !isOptional && { guardedImage: current.spec.TaskTemplate.ContainerSpec.Image };
+    const precedes = { kind: "update", specVersion: service.specVersion, until, replicaState, ...guard } as const;
     const request = { service, slot, target, precedes };
     if (replicaState === "running") queueBackup(draft, request, context);
     else queueBackupWithHold(draft, request, context);
   }
+}
+
+function hasRecentManualBackup(view: View, { service, slot }: Replica, now: Instant): boolean {
+  return [...view.backupRuns()]
+    .filter((run) => run.service?.id === service.id && run.slot === slot && run.kind === "backup")
+    .filter(({ state, isScheduled, precedes }) => state === "complete" && !isScheduled && precedes === undefined)
+    .some(({ endedAt = 0 }) => endedAt <= now && now - endedAt < manualBackupValidityMs);
 }
 
 /** Returns the version that ran last in the slot, if the files can be backed up now, and restored later. */
@@ -88,10 +104,13 @@ function findIdleVersion(
   return (task && findTaskVersion(view, current, task)) ?? before;
 }
 
-/** Nothing else would keep the planner from starting the new image. The update never fails because of this backup. */
+/** Nothing else would keep the planner from starting the new image. */
 function queueBackupWithHold(
   draft: Draft,
-  request: Replica & { readonly target: string; readonly precedes: BackupRun["precedes"] & { kind: "update" } },
+  request: Replica & {
+    readonly target: string;
+    readonly precedes: BackupRun["precedes"] & { kind: "update"; until: Instant };
+  },
   context: RunContext,
 ): void {
   const { service, slot, precedes } = request;
@@ -118,8 +137,18 @@ function queueBackup(
   const run = { ...getRunSubject(target, service), kind: "backup", slot, precedes } as const;
   const other = findDuplicateRun(draft, run);
   if (other === undefined) return queueRun(draft, run, context).id;
-  if (other.state === "queued") draft.put("backupRun", { precedes, ...omit(other, ["isScheduled"]) });
+  const row = other.state === "queued" ? { precedes, ...omit(other, ["isScheduled"]) } : other;
+  draft.put("backupRun", precedes.kind === "update" ? withGuard(row, precedes) : row);
   return other.id;
+}
+
+/** Makes a backup's failure stop this update. A backup that is already reading data gets no shorter deadline. */
+function withGuard(run: BackupRun, update: BackupRun["precedes"] & { kind: "update" }): BackupRun {
+  const { guardedImage } = update;
+  if (run.precedes === undefined && guardedImage === undefined) return run;
+  const own = run.precedes ?? (run.isLocked ? update : omit(update, ["until"]));
+  if (own.kind !== "update") return run;
+  return { ...run, precedes: { ...omit(own, ["guardedImage"]), ...(guardedImage && { guardedImage }) } };
 }
 
 function listRunningTasks(view: View, { service, slot }: Replica): readonly Task[] {
@@ -139,10 +168,10 @@ export function findBackupFirstError(
   const previous = previousBackupId === undefined ? undefined : draft.get("backupRun", previousBackupId);
   if (previous?.state === "failed")
     return `nothing was changed, because the backup of the current data has failed. To restore without that backup, add --skip-backup. The cause: ${previous.error}`;
-  if (precedes?.kind !== "update" || replica === undefined) return undefined;
+  if (precedes?.kind !== "update" || precedes.until === undefined || replica === undefined) return undefined;
   // The clock may also have been set back.
   if (now >= precedes.until || now < precedes.until - 2 * maxUpdateDelayMs)
-    return `the update to a new image has continued without this backup after ${formatWaitTime(maxUpdateDelaysMs[precedes.replicaState])}: before the next such update, run "skein backup run ${replica.service.spec.Name}"`;
+    return `the backup did not finish within the ${formatWaitTime(maxUpdateDelaysMs[precedes.replicaState])} that an update to a new image waits: before such an update, run "skein backup run ${replica.service.spec.Name}"`;
   if (step === "commit" || heldAt !== undefined) return undefined;
   // A task with the new image may already be converting the files.
   const isUnchanged = listRunningTasks(draft, replica).some((task) => !isOutdated(task, replica.service, draft));
@@ -153,7 +182,7 @@ export function describeBackupBeforeUpdate(view: View, id: ServiceId): readonly 
   const run = [...view.unfinishedBackupRuns()].find(
     ({ service, precedes }) => service?.id === id && precedes?.kind === "update",
   );
-  if (run?.precedes?.kind !== "update") return [];
+  if (run?.precedes?.kind !== "update" || run.precedes.until === undefined) return [];
   return [
     `service ${run.service?.name} is backed up before it gets the new image, for at most ${formatWaitTime(maxUpdateDelaysMs[run.precedes.replicaState])}: to skip that, find the run with "skein backup runs", and pass it to "skein backup cancel"`,
   ];

@@ -2,7 +2,7 @@ import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
 import { requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
-import { type BackupRun, getRunSubject, isUnfinished } from "../../../../model/backup/run.ts";
+import { type BackupRun, cancelledError, getRunSubject, isUnfinished } from "../../../../model/backup/run.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { admit, describeConflict, describeProgress, type Request } from "../../../../model/operation/overlap.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
@@ -18,7 +18,7 @@ import { findRunNode, planBackupJob } from "../backup-job.ts";
 import { planLoadJob, rejectMemberRecovery, selectBackupSlots } from "../primary.ts";
 import { checkDestination, planRestoreJob } from "../restore-plan.ts";
 import { backUpBeforeRestore } from "./backup-first.ts";
-import { cancelledError, findDuplicateRun, finishRun, listUnfinishedRuns, type NewRun, queueRun } from "./runs.ts";
+import { findDuplicateRun, finishRun, listUnfinishedRuns, type NewRun, queueRun } from "./runs.ts";
 import { requireTarget } from "./targets.ts";
 
 /*

@@ -5,6 +5,7 @@ import type { Id, NodeId } from "../../../../base/id.ts";
 import type { BackupJob } from "../../../../model/backup/job.ts";
 import {
   type BackupRun,
+  cancelledError,
   getScheduleId,
   isUnfinished,
   type RunStep,
@@ -16,6 +17,7 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import { endSwitch } from "../../../operations/volume-switch.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { stopUpdate } from "./stop-update.ts";
 
 /* Functions that create, update and finish the stored backup runs. */
 
@@ -101,6 +103,7 @@ export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: I
   recordDelay(draft, run, undefined);
   recordResult(draft, { ...run, ...finishedRun }, now);
   trimHistory(draft, finishedRun);
+  if (error !== undefined && error !== cancelledError) stopUpdate(draft, run, now);
 }
 
 /** If the run stopped a task, allows that task to restart. Returns the run with the downtime recorded. */
@@ -109,8 +112,6 @@ export function releaseRun(draft: Draft, run: BackupRun, now: Instant): BackupRu
   if (run.service !== undefined) endSwitch(draft, run.id);
   return { ...omit(run, ["heldAt"]), downtimeMs: Math.max(0, now - run.heldAt) };
 }
-
-export const cancelledError = "the run was cancelled";
 
 /** Stores the run's result in the corresponding schedule. Backup alerts and metrics are computed from the schedules. */
 function recordResult(draft: Draft, run: BackupRun, now: Instant): void {

@@ -26,6 +26,13 @@ function listLiveTaskIds({ state }: Simulation): readonly string[] {
   return [...state.tasks()].filter(isLive).map(({ id }) => id);
 }
 
+/** Without a recent manual backup, a database's new image would have to wait for the locked backup. */
+function deployWithBackup(): Simulation {
+  const simulation = new Simulation().deploy(...dump);
+  simulation.backUp();
+  return simulation.settle();
+}
+
 /** Nodes advance their tasks before their jobs, so the backup stays locked unless it holds the update. */
 function finishUpdate(simulation: Simulation): void {
   const isUpdated = (task: Task): boolean => isRunning(task) && task.spec.ContainerSpec.Image === "db:2";
@@ -33,7 +40,7 @@ function finishUpdate(simulation: Simulation): void {
 }
 
 test.each(["store", "commit"] as const)("lets an update continue while the step %s waits for a lock", (step) => {
-  const simulation = new Simulation().deploy(...dump);
+  const simulation = deployWithBackup();
   const [taskId] = listLiveTaskIds(simulation);
   const id = simulation.backUp();
   simulation.stepUntil(id, step);
@@ -47,7 +54,7 @@ test.each(["store", "commit"] as const)("lets an update continue while the step 
 });
 
 test("starts a dump over in the new task when the old task was replaced during the wait", () => {
-  const simulation = new Simulation().deploy(...dump);
+  const simulation = deployWithBackup();
   const id = simulation.backUp();
   simulation.stepUntil(id, "store");
   lock(simulation, id);
@@ -55,7 +62,7 @@ test("starts a dump over in the new task when the old task was replaced during t
   finishUpdate(simulation);
   report(simulation, id, { state: "failed", error: "the dump command cannot run, because the task is not running" });
   expect(simulation.settle().getRun(id).state).toBe("complete");
-  expect(simulation.backups.map(({ image }) => image)).toEqual(["db:2"]);
+  expect(simulation.backups.find((backup) => backup.id === id)?.image).toBe("db:2");
 });
 
 test("starts a restore while a backup waits for a lock", () => {
@@ -99,6 +106,13 @@ test("asks a failed node to remove its lock when it returns, and reports its hos
   };
   const poll = (removedHosts: readonly string[]): unknown => ["w2", "backupJob", { removedHosts }];
   expect(await listQueries()).toMatchObject([poll([])]);
+  const withLeases = (...hostnames: readonly string[]): unknown[] => [
+    ["w2", "backupJob", { expiredLeases: hostnames.map((hostname) => ({ hostname })) }],
+  ];
+  leader.now += 89_000;
+  expect(await listQueries()).toMatchObject(withLeases());
+  leader.now += 1_000;
+  expect(await listQueries()).toMatchObject(withLeases("w1"));
   simulation.setStatus("w1", "ready");
   const { repository: path } = simulation.getRun(id);
   expect(await listQueries()).toMatchObject([poll([]), ["w1", "backupUnlock", { path }]]);

@@ -1,0 +1,79 @@
+import { expect, test } from "vitest";
+import { everyLoss } from "../../../../base/loss-names.ts";
+import { getRequestedService } from "../../../../model/release/hold.ts";
+import { automaticUpdateAuthor } from "../../../../model/service/follow.ts";
+import { isRunning } from "../../../../model/task/task.ts";
+import { serviceSpec } from "../../../plan/scenario/spec.ts";
+import { minuteMs, Simulation } from "./test/simulation.ts";
+
+const deploy = (...options: readonly string[]): Simulation =>
+  new Simulation().deploy("image=postgres:16", "skein.backup.schedule=off", ...options);
+
+function listRunning({ state }: Simulation): readonly (readonly [string, string])[] {
+  return [...state.tasks()].filter(isRunning).map(({ id, spec }) => [id, spec.ContainerSpec.Image]);
+}
+
+function upgrade(simulation: Simulation, envelope: { accept?: readonly string[]; by?: string } = {}): void {
+  const { id, meta, spec } = getRequestedService(simulation.service);
+  const update = { id, version: meta.version, spec: serviceSpec("db", ["image=postgres:17"], spec), by: "root" };
+  simulation.run({ kind: "updateService", ...update, registryAuthFrom: "spec", rollback: false, ...envelope });
+}
+
+function failBackup(simulation: Simulation): string | undefined {
+  const [{ id } = expect.unreachable()] = simulation.state.unfinishedBackupRuns();
+  simulation.stepUntil(id, "store");
+  const report = { state: "failed", error: "restic backup: connection refused" } as const;
+  simulation.run({ kind: "reportBackupJob", id, jobId: simulation.getRun(id).job?.id ?? "", report });
+  return listRunning(simulation.wait(minuteMs))[0]?.[1];
+}
+
+test.each([[[]], [["skein.release.command=migrate"]]])(
+  "rolls back an update with %j without touching the task if its backup fails",
+  (options) => {
+    const simulation = deploy();
+    const before = listRunning(simulation);
+    simulation.update("image=postgres:17", ...options);
+    failBackup(simulation);
+    expect(listRunning(simulation)).toEqual(before);
+    expect(simulation.service.updateStatus).toMatchObject({
+      state: "rollback_completed",
+      message: expect.stringContaining("the backup before the new image has failed"),
+    });
+  },
+);
+
+test("rolls back an update that has waited for a running backup if that backup fails", () => {
+  const simulation = deploy();
+  simulation.stepUntil(simulation.backUp(), "store");
+  upgrade(simulation);
+  expect(failBackup(simulation)).toBe("postgres:16");
+});
+
+test("refuses the next attempt, and continues without the backup once the user accepts that", () => {
+  const simulation = deploy();
+  upgrade(simulation);
+  failBackup(simulation);
+  expect(() => upgrade(simulation)).toThrow("may get the image postgres:17 without a backup");
+  upgrade(simulation, { accept: [everyLoss] });
+  expect(failBackup(simulation)).toBe("postgres:17");
+});
+
+test("never continues an automatic update without the backup", () => {
+  const simulation = deploy();
+  upgrade(simulation);
+  failBackup(simulation);
+  upgrade(simulation, { accept: [everyLoss], by: automaticUpdateAuthor });
+  expect(failBackup(simulation)).toBe("postgres:16");
+});
+
+test.each([
+  [50, "postgres:17"],
+  [70, "postgres:16"],
+])("needs no consent %i minutes after a manual backup, and ends with %s if the backup fails", (minutes, image) => {
+  const simulation = deploy();
+  upgrade(simulation);
+  failBackup(simulation);
+  simulation.backUp();
+  upgrade(simulation.wait(minutes * minuteMs));
+  expect(failBackup(simulation)).toBe(image);
+});
