@@ -170,13 +170,13 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
     case "rejoin":
       return mergeRecords(copy, event.previous);
     case "choose":
-      return enter(select(view, copy, event), event.isRunning ? reinstate(state) : chosen);
+      return enter(select(view, omit(copy, ["isInstalled"]), event), event.isRunning ? reinstate(state) : chosen);
     case "abandon":
-      return { ...enter(copy, abandon(state, event.successor)), decidedAt: event.decidedAt };
+      return { ...enter(omit(copy, ["isInstalled"]), abandon(state, event.successor)), decidedAt: event.decidedAt };
     case "install": {
       const installed = { ...omit(copy, ["isUnmounted", "directoryId", "randomId"]), ...event.fresh, meta: copy.meta };
       // A chosen copy keeps the slot until a task has used it. The node may still report the volume as empty.
-      return { ...select(view, installed, event), content: "data", state: chosen };
+      return { ...select(view, installed, event), content: "data", state: chosen, isInstalled: true };
     }
     case "replace": {
       const next = editOldCopy(state, event.now, (old) => ({ ...old, replacedBy: event.successor }));
@@ -309,6 +309,7 @@ function mergeRecords(latest: Volume, previous: Volume): Volume {
   return {
     ...withLatestDecision(latest, previous),
     meta: { ...latest.meta, createdAt: previous.meta.createdAt },
+    ...(previous.isInstalled && { isInstalled: true }),
     formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxPreviousNodeIds),
   };
 }

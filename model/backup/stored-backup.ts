@@ -3,6 +3,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { getGeneration } from "../cluster/generation.ts";
 import type { HistoryLocation, RestorePointReason } from "../volume/restore-point.ts";
 import type { BackupMode } from "./api.ts";
+import { findBackupOfEarlierData } from "./earlier-data.ts";
 import { completeTag, type LastBackup, type Snapshot } from "./job.ts";
 import {
   defaultRetention,
@@ -268,6 +269,7 @@ function selectExpiredBackups(backups: readonly StoredBackup[], options: PruneOp
     const retainedBackups = new Set([
       ...[slotBackups, ownBackups].flatMap((some) => [...selectRetainedBackups(some, keep)]),
       ...(includesRecent ? [] : selectRecentScheduled(ownBackups, keep)),
+      ownBackups[0] && findBackupOfEarlierData(ownBackups, ownBackups[0], now),
     ]);
     return slotBackups.filter(
       (backup) => !retainedBackups.has(backup) && (includesRecent || !isProtected(backup, now)),

@@ -29,6 +29,8 @@ export interface Volume extends ReportedVolume {
   readonly state: CopyState;
   /** The time when a move, a restore or a user last selected or abandoned this copy. The later decision wins. */
   readonly decidedAt?: Instant;
+  /** Set if a move, a restore, an import or a failover has written the data, so that the copy did not start empty. */
+  readonly isInstalled?: true;
   /** The store IDs of the copies whose place this copy took. A failed node cannot mark its own copy as superseded. */
   readonly replaces?: readonly string[];
 }

@@ -1,6 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { RunKind } from "../../../model/backup/api.ts";
+import { formatDataSince } from "../../../model/backup/earlier-data.ts";
 import type { DumpJob, MountInspection, VolumesJob } from "../../../model/backup/job.ts";
 import { dumpsPrimary } from "../../../model/backup/primary-dump.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
@@ -11,6 +12,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import {
   type BackupPolicy,
   backupLabel,
+  defaultScheduledPauseMs,
   findUnmatchedSource,
   getDumpCommand,
   selectBackupVolumes,
@@ -35,6 +37,8 @@ import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { keepsMinAvailable } from "../../volume/move-checks.ts";
 import { isReader } from "../../volume/sidecars.ts";
 import { locateReplica } from "../../volume/slot-data.ts";
+import { findDumpStart, findVolumeStart } from "./earlier-data.ts";
+import { isAheadOfSchedule } from "./first-backup.ts";
 import { findPrimaryTask } from "./primary.ts";
 import { findTaskVersion } from "./task-version.ts";
 
@@ -107,6 +111,9 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
     ...(policy.keep === undefined && { hasDefaultKeep: true }),
     ...((precedes?.kind === "restore" || replicaState === "crashed") && { isSuspect: true }),
   };
+  const isAutomatic = input.isScheduled === true || precedes !== undefined;
+  // A user who asks for a backup has confirmed that this is the right data.
+  const tagStart = (start: Instant | undefined): readonly string[] => formatDataSince(isAutomatic ? start : undefined);
   const selectedVolumes = selectBackupVolumes(service.spec, listVolumes(view, input, nodeId));
   const inspects = planInspection(view, input, nodeId, selectedVolumes);
   if (command !== undefined) {
@@ -121,7 +128,10 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
         isBrief: true,
       };
     const readVolumes = getVolumeNames(running, getTemplateNode(nodeId, view.node(nodeId)));
-    const tags = formatTags({ ...description, readVolumes }, { partCount: 1 });
+    const tags = [
+      ...formatTags({ ...description, readVolumes }, { partCount: 1 }),
+      ...tagStart(findDumpStart(view, input)),
+    ];
     return { kind: "dump", taskId: running.id, command: taskCommand, tags, inspects };
   }
   const missingVolume = selectedVolumes.find(({ name }) => view.volume(volumeId(nodeId, name)) === undefined);
@@ -130,7 +140,8 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
   if (unmatched !== undefined) return { obstacle: `${unmatched} is not a directory with data of the replica` };
   if (selectedVolumes.length === 0) return { obstacle: "the replica has no volume or host directory to back up" };
   const volumes = selectedVolumes.map(({ name, path }) => {
-    return { name, tags: formatTags(description, { partCount: selectedVolumes.length, volume: name, path }) };
+    const tags = formatTags(description, { partCount: selectedVolumes.length, volume: name, path });
+    return { name, tags: [...tags, ...tagStart(findVolumeStart(view, nodeId, name))] };
   });
   if (mode === "live") return { kind: "volumes", volumes, inspects };
   if (mode === "stop" && !mayStopForBackup(view, input)) return { obstacle: tooFewTasksError, isBrief: true };
@@ -146,10 +157,19 @@ export function planBackupJob(view: View, request: BackupInput): VolumesJob | Du
   const taskIds = findWriters(view, { nodeId, volumes })
     .filter((task) => isInStack(task, service))
     .map(({ id }) => id);
-  const isAutomatic = input.isScheduled === true || precedes !== undefined;
-  const maxMs = isAutomatic ? policy.maxScheduledPauseMs : policy.maxDowntimeMs;
+  const maxMs = isAutomatic ? getAutomaticPauseLimit(view, request) : policy.maxDowntimeMs;
   const pause = taskIds.length > 0 && { pause: { taskIds, maxMs } };
   return { kind: "volumes", volumes, inspects, isExclusive: true, ...pause };
+}
+
+/** A user who has chosen the time of the backups has not accepted a long pause at another time. */
+function getAutomaticPauseLimit(view: View, { service, slot, policy, isScheduled, now }: BackupInput): number {
+  const status = view.backupSchedule(service.id)?.slots[slot];
+  const isEarly =
+    isScheduled === true &&
+    backupLabel.schedule in service.spec.Labels &&
+    isAheadOfSchedule(status, policy.schedule, now);
+  return isEarly ? Math.min(policy.maxScheduledPauseMs, defaultScheduledPauseMs) : policy.maxScheduledPauseMs;
 }
 
 function explainMissingTask(view: View, { service, nodeId }: BackupInput, liveTasks: readonly Task[]): string {

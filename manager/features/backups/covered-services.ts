@@ -30,7 +30,7 @@ export function findScheduledTarget(view: View, service: Service): string | unde
 export function findUnprotectedData(view: View, now: Instant): readonly Problem[] {
   if (findDefaultTarget(view) !== undefined) return [];
   const services = [...view.services()].filter((service) => {
-    if (isHidden(service) || !listWrittenCopies(view, service).some(hasFiles)) return false;
+    if (isHidden(service) || !hasWrittenFiles(view, service)) return false;
     const { spec } = getServingService(service);
     const policy = getBackupPolicy(spec);
     return policy !== undefined && policy.target === undefined && findPreview(view, spec.Labels) === undefined;
@@ -49,6 +49,10 @@ export function findUnprotectedData(view: View, now: Instant): readonly Problem[
       command: formatSetupCommand(view),
     },
   ];
+}
+
+export function hasWrittenFiles(view: View, service: Service): boolean {
+  return listWrittenCopies(view, service).some(hasFiles);
 }
 
 function isHidden({ removedAt, attachedTo }: Service): boolean {

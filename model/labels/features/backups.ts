@@ -61,7 +61,7 @@ const hourMs = 60 * minuteMs;
 export const defaultRunTimeoutMs = 12 * hourMs;
 export const defaultMaxDowntimeMs = 5 * minuteMs;
 /** Half of the time after which clients commonly time out. */
-const defaultScheduledPauseMs = 15_000;
+export const defaultScheduledPauseMs = 15_000;
 export const defaultSchedule = "@daily";
 const defaultVerifySchedule = "@weekly";
 /**

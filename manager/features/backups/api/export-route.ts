@@ -18,6 +18,7 @@ import type { ComponentPort, ManagerBackend } from "../../../api/backend.ts";
 import type { ApiResponse, Call } from "../../../api/call.ts";
 import { findByIdOrName } from "../../../api/find.ts";
 import { parseLenientBoolean } from "../../../api/http/query.ts";
+import { requireContinuedData } from "../earlier-data.ts";
 import { getRepositoryAccess } from "../io/repository.ts";
 import { describeOtherTargets } from "../previous-targets.ts";
 import { type BackupListing, listHolders } from "./find-backups.ts";
@@ -84,7 +85,10 @@ function selectBackup({ backups }: BackupListing, name: string, query: URLSearch
   if (slots.length > 1)
     throw precondition(`service ${name} has backups of ${slots.length} replicas: specify --slot or --backup`);
   const backup = findDefaultBackup(rows, name, slots[0] ?? 1, now);
-  if (backup !== undefined) return backup;
+  if (backup !== undefined) {
+    requireContinuedData(rows, backup, { command: `skein backup export ${name}`, now });
+    return backup;
+  }
   throw precondition(
     `the target has no complete backup of ${name}${requestedSlot === null ? "" : `.${requestedSlot}`}`,
   );

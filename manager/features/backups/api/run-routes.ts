@@ -32,6 +32,7 @@ import { followsVolumes } from "../../../volume/copies.ts";
 import { findLastNode } from "../../../volume/slot-data.ts";
 import { findRunNode } from "../backup-job.ts";
 import { findAutomaticTarget } from "../control/backup-first.ts";
+import { requireContinuedData } from "../earlier-data.ts";
 import { describeOtherTargets } from "../previous-targets.ts";
 import { planLoadJob, rejectMemberRecovery, requirePrimaryTask, selectBackupSlots } from "../primary.ts";
 import {
@@ -121,6 +122,10 @@ export async function handleRestore(
       : await listServiceBackups(manager, { target: source, service, from: request.From, nodeId }, call);
   const [view, now] = [manager.view(), manager.now()];
   const backup = selectBackup(view, listing, replica, { request, now });
+  if (request.Backup === undefined) {
+    const action = kind === "restore" ? "backup restore" : "service recover --from-backup";
+    requireContinuedData(listing.backups, backup, { command: `skein ${action} ${service.spec.Name}`, now });
+  }
   const { target, repository } = listing;
   const { slot } = replica;
   const command = {

@@ -55,14 +55,14 @@ test.each([
 });
 
 test("schedules a service that names only a target, unless its schedule is off", () => {
-  expect(deploy("skein.backup.to=offsite").wait(2 * dayMs).backups).toHaveLength(2);
+  expect(deploy("skein.backup.to=offsite").wait(2 * dayMs).backups).toHaveLength(3);
   expect(deploy("skein.backup.to=offsite", "skein.backup.schedule=off").wait(2 * dayMs).backups).toEqual([]);
 });
 
 test("removes only the backups that were made under the default retention", () => {
   const simulation = setDefault(deploy("skein.backup.keep=all")).wait(20 * dayMs);
   const older = simulation.backups.map(({ id }) => id);
-  expect(older).toHaveLength(20);
+  expect(older).toHaveLength(21);
   simulation.update("label=skein.backup.keep");
   const ids = simulation.wait(40 * dayMs).backups.map(({ id }) => id);
   expect(ids).toEqual(expect.arrayContaining(older));
@@ -100,17 +100,17 @@ test("makes no target the default in an upgrade when there are several targets",
 });
 
 test.each([
-  [[], 15_000],
-  [["skein.backup.schedule=@daily"], 300_000],
-  [["skein.backup.max-downtime=2m"], 120_000],
-])("limits the pause of a scheduled backup with %j to %i ms", (options, maxMs) => {
+  [[], [15_000]],
+  [["skein.backup.schedule=@daily"], [15_000, 300_000]],
+  [["skein.backup.max-downtime=2m"], [120_000]],
+])("limits the pauses of the first backup and of later backups with %j to %j ms", (options, expected) => {
   const simulation = setDefault(deploy(...options));
   const limits = new Set<number | undefined>();
   simulation.onStep = () => {
     for (const { job } of simulation.runs) if (job?.spec.kind === "volumes") limits.add(job.spec.pause?.maxMs);
   };
   simulation.wait(dayMs);
-  expect([...limits]).toEqual([maxMs]);
+  expect([...limits]).toEqual(expected);
 });
 
 test("keeps one default target, and rejects its removal while it has default backups", () => {

@@ -37,7 +37,7 @@ test("dumps only the primary, into one series that continues after a failover", 
     simulation.wait(dayMs);
     return nodeId;
   });
-  const runs = simulation.runs.filter(({ kind }) => kind === "backup");
+  const [, ...runs] = simulation.runs.filter(({ kind }) => kind === "backup");
   expect(runs.map(({ state, slot, nodeId }) => [state, slot, nodeId])).toEqual(nodes.map((id) => ["complete", 1, id]));
   expect(findServiceBackupProblems(simulation.state, simulation.service, simulation.leader.now)).toEqual([]);
 });

@@ -84,7 +84,7 @@ describe("schedules", () => {
   test("waits for a down node, and fails the run if the node does not return in time", () => {
     const simulation = new Simulation().deploy(daily);
     simulation.setStatus("w1", "down");
-    expect(simulation.wait(12 * hourMs + minuteMs).runs).toMatchObject([{ waitingFor: "node w1 is down" }]);
+    expect(simulation.wait(6 * minuteMs).runs).toMatchObject([{ waitingFor: "node w1 is down" }]);
     expect(simulation.wait(maxBlockedMs).runs).toMatchObject([{ state: "failed", error: "node w1 is down" }]);
     expect(listHosts(simulation.wait(7 * dayMs))).not.toContain("w2");
   });
@@ -203,7 +203,7 @@ describe("a service whose first replica was removed by scaling down", () => {
 
   test("backs up and restores the volume of the remaining replica", () => {
     const simulation = withSecondSlot().wait(dayMs);
-    expect(simulation.backups).toMatchObject([{ slot: 2, parts: [{ volume: "d2" }] }]);
+    expect(simulation.backups).toMatchObject(Array(2).fill({ slot: 2, parts: [{ volume: "d2" }] }));
     simulation.wait(13 * hourMs).backUp();
     expect(simulation.settle().backups).toMatchObject([{ slot: 2 }, { slot: 2 }]);
     const id = simulation.restore("restoreService", listHosts(simulation)[0] ?? "");

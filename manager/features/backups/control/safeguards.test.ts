@@ -499,13 +499,13 @@ describe("retention", () => {
   test("keeps a scheduled backup when a manual backup follows on the same day", () => {
     const simulation = new Simulation().deploy(daily, "skein.backup.keep=7d/4w/6m").wait(dayMs);
     simulation.backUp();
-    expect(simulation.settle().backups).toHaveLength(2);
+    expect(simulation.settle().backups).toHaveLength(3);
   });
 
   test("applies a lower retention policy at once only while backups are failing", () => {
     const simulation = new Simulation().deploy(daily, "skein.backup.keep=9l").wait(5 * dayMs);
     simulation.update("skein.backup.keep=4l");
-    expect(simulation.settle().backups).toHaveLength(5);
+    expect(simulation.settle().backups).toHaveLength(6);
     expect(backUpWithReport(simulation, full).error).toContain("skein backup prune --include-recent db");
     expect(simulation.backups).toHaveLength(4);
     simulation.update("skein.backup.keep=1l");

@@ -12,6 +12,7 @@ import { isSame } from "../../../../model/service/spec-equality.ts";
 import { findPreview } from "../../../../model/stack/preview.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { findScheduledTarget } from "../covered-services.ts";
+import { getFirstBackupTime } from "../first-backup.ts";
 import { listBackupSlots } from "../primary.ts";
 import { queuePruning } from "./prune.ts";
 import { findDuplicateRun, findLastVerification, listUnfinishedRuns, queueRun, type RunContext } from "./runs.ts";
@@ -45,8 +46,30 @@ export function advanceSchedules(draft: Draft, context: RunContext): Instant {
     // Ignore due times in the past, which occur only in suspended schedules. No timer is needed for them, because
     // resuming the schedules wakes the backup controller.
     for (const { at } of Object.values(schedule.due)) if (at > context.now) wakeAt = Math.min(wakeAt, at);
+    wakeAt = Math.min(wakeAt, queueFirstBackups(draft, subject, schedule, context));
   }
   return wakeAt;
+}
+
+/** Returns the time at which the next first backup is due. */
+function queueFirstBackups(
+  draft: Draft,
+  subject: ScheduleSubject,
+  { slots }: BackupSchedule,
+  context: RunContext,
+): Instant {
+  if (subject.backup === undefined || isSuspended(draft, subject)) return never;
+  let wakeAt = never;
+  for (const slot of subject.slots) {
+    const at = slots[slot] === undefined ? never : getFirstBackupTime(draft, { ...subject, slot }, slots[slot]);
+    if (at > context.now) wakeAt = Math.min(wakeAt, at);
+    else queueScheduledRuns(draft, { ...subject, slots: [slot], kind: "backup", known: slots }, context);
+  }
+  return wakeAt;
+}
+
+function isSuspended(draft: Draft, { service }: ScheduleSubject): boolean {
+  return draft.cluster()?.schedulesSuspendedAt !== undefined || (service !== undefined && isStopped(service.spec));
 }
 
 function listScheduleSubjects(draft: Draft): readonly ScheduleSubject[] {
@@ -113,13 +136,12 @@ function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, con
     ...findLastVerification(draft, getRunSubject(target, service), slot),
   });
   const slots = Object.fromEntries(subject.slots.map((slot) => [slot, known[slot] ?? createStatus(slot)]));
-  const isSuspended = draft.cluster()?.schedulesSuspendedAt !== undefined || (service && isStopped(service.spec));
   const due = (["backup", "verify"] as const).flatMap((kind) => {
     const schedule = subject[kind];
     if (schedule === undefined) return [];
     const cron = `${schedule.expression} ${schedule.timezone}`;
     const before = stored?.due[kind]?.cron === cron ? stored.due[kind].at : never;
-    if (before <= now && isSuspended === true) return [[kind, { cron, at: before }] as const];
+    if (before <= now && isSuspended(draft, subject)) return [[kind, { cron, at: before }] as const];
     // Queue a single catch-up run, regardless of how many runs were missed.
     if (before <= now) queueScheduledRuns(draft, { ...subject, kind, known }, context);
     // Always recompute the due time. If the clock was set back, a stored due time would delay the backups.

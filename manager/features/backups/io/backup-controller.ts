@@ -1,5 +1,4 @@
 import { asId } from "../../../../base/id.ts";
-import { findDefaultTarget } from "../../../../model/backup/coverage.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { hasBackupSettings } from "../../../../model/labels/features/backups.ts";
 import { type Controller, type LeaderPort, planLazily } from "../../../io/controller/controller.ts";
@@ -18,8 +17,8 @@ export function createBackupController(port: LeaderPort): Controller {
       // An unfinished run may be waiting for any task, node or volume.
       if (table === "cluster" || port.view().has("backupRun", "state", "unfinished")) return true;
       if (table === "service") return hasBackupSettings(row?.spec.Labels ?? {}) || hasData(port.view(), id);
-      // A service's first file starts its default backups.
-      return (table === "replica" || table === "volume") && findDefaultTarget(port.view()) !== undefined;
+      // A service's first file starts its backups.
+      return table === "replica" || table === "volume";
     },
     plan: planLazily(
       (view) => [...view.backupTargets(), ...view.all("backupSchedule"), ...view.unfinishedBackupRuns()].length > 0,
