@@ -59,6 +59,16 @@ export const sshLogVariable = "SKEIN_SSH_LOG";
 const sftpUrlPattern = /^sftp:\/\/(?:([\w.-]+)@)?(\w[\w.-]*|\[[\da-f:.]+\])(?::(\d+))?\//i;
 const shortSftpUrlPattern = /^sftp:(?:([\w.-]+)@)?(\w[\w.-]*):/;
 
+/** The file defines the host `target`. */
+export function getSshConfigPath(directory: string): string {
+  return join(directory, "ssh-config");
+}
+
+/** Returns the target's path on the server, which may be relative to the home directory. */
+export function getSftpDirectory(targetUrl: string): string {
+  return `${targetUrl}/`.replace(targetUrl.startsWith("sftp://") ? sftpUrlPattern : shortSftpUrlPattern, "");
+}
+
 /**
  * Builds the settings for an SFTP target. ssh uses only the generated files, and ignores the host's configuration, keys
  * and known hosts.
@@ -70,7 +80,7 @@ function buildSftpSettings(
   const [, user, host, port = "22"] = sftpUrlPattern.exec(`${targetUrl}/`) ?? shortSftpUrlPattern.exec(targetUrl) ?? [];
   if (host === undefined) throw new Error(`invalid SFTP address ${targetUrl}: use sftp://USER@HOST:PORT//PATH`);
   if (!sshKey || !knownHosts) throw new Error("the SFTP target needs a private key and the server's host key");
-  const configFile = join(directory, "ssh-config");
+  const configFile = getSshConfigPath(directory);
   const keyFile = join(directory, "ssh-key");
   const knownHostsFile = join(directory, "known-hosts");
   const config = [

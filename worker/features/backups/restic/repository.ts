@@ -104,6 +104,15 @@ export class Repository {
 
   async create(): Promise<void> {
     await this.#run(["init"]);
+    // The repository also works with restic's own key, so a target that rejects the replacement only costs time.
+    await this.#replaceKey().catch(() => this.#options.signal.throwIfAborted());
+  }
+
+  /** restic refuses to remove the key that it has opened, so the old key is removed only if the new key works. */
+  async #replaceKey(): Promise<void> {
+    const id = await this.#options.restic.addFastKey(this.#options.signal);
+    const ids = (await this.#run(["list", "keys", "--no-lock", `--key-hint=${id}`])).match(/^[0-9a-f]{64}$/gm) ?? [];
+    for (const other of ids) if (other !== id) await this.#run(["key", "remove", other, `--key-hint=${id}`]);
   }
 
   /** Whether the target has a repository at that path. This check does not need that repository's password. */

@@ -8,6 +8,7 @@ import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/t
 import type { VolumeDirectory } from "../../../io/volumes/local-directory.ts";
 import { type AccessSettings, buildAccessSettings, sshLogVariable } from "./access.ts";
 import { getDamagedCachePattern, removeCachedFiles } from "./cache.ts";
+import { createKeyFile } from "./key-file.ts";
 import {
   formatErrorLine,
   MissingFileError,
@@ -19,6 +20,7 @@ import {
   toPermanentError,
 } from "./output.ts";
 import { type ChunkWriter, runSupervisedProcess } from "./process.ts";
+import { uploadFile } from "./upload.ts";
 import { readVersion, requireRestic } from "./version.ts";
 
 export interface ResticOptions {
@@ -74,6 +76,7 @@ exit 125`;
 export class Restic {
   readonly minorVersion: number;
   readonly location: Pick<RepositoryAccess, "targetUrl" | "path">;
+  readonly #access: RepositoryAccess;
   readonly #directory: string;
   readonly #cacheDirectory: string;
   readonly #settings: AccessSettings;
@@ -117,6 +120,7 @@ export class Restic {
     this.#onRetry = parts.options.onRetry;
     this.#cacheDirectory = parts.options.cacheDirectory;
     this.minorVersion = parts.minorVersion;
+    this.#access = parts.access;
     this.#directory = parts.directory;
     this.#settings = parts.settings;
     const { targetUrl, path, password, credentials } = parts.access;
@@ -130,13 +134,13 @@ export class Restic {
    *
    * Before restic starts its work, it reads every lock. If another process releases its lock at that moment, restic 0.14
    * retries for about a minute, possibly while a task is paused. The command therefore starts over. If the same lock is
-   * listed again, it was not released, and restic's own retries apply.
+   * listed again, it was not released, and restic's own retries apply. The same goes for a replaced key.
    */
   async run(command: ResticCommand): Promise<string> {
     const releasedLocks = new Set<string>();
     const isExpected = (file: string): boolean => command.mayBeDeleted?.(file) === true;
     const mayBeDeleted = (file: string): boolean =>
-      isExpected(file) || (file.startsWith("lock/") && !releasedLocks.has(file));
+      isExpected(file) || (/^(lock|key)\//.test(file) && !releasedLocks.has(file));
     for (;;) {
       try {
         return await this.#runOnce({ ...command, mayBeDeleted });
@@ -205,6 +209,17 @@ export class Restic {
       });
     if (exitCode !== 0) throw new ResticError(args[0] ?? "", exitCode, formatErrorDetails());
     return lines.join("\n");
+  }
+
+  /** Adds a key file that opens the repository with the same password, but faster. Returns the key's ID. */
+  async addFastKey(signal: AbortSignal): Promise<string> {
+    const text = await this.run({ args: ["cat", "masterkey", "--no-lock"], signal });
+    const { id, content } = createKeyFile(
+      this.#access.password,
+      text.slice(text.indexOf("{"), text.lastIndexOf("}") + 1),
+    );
+    await uploadFile(this.#access, { name: `keys/${id}`, content, directory: this.#directory, signal });
+    return id;
   }
 
   async close(): Promise<void> {
