@@ -10,7 +10,14 @@ import type { VolumeDirectory } from "../../io/volumes/local-directory.ts";
 import { requireLocalVolume } from "../../io/volumes/local-directory.ts";
 import { prepareBackup } from "./checks.ts";
 import type { JobContext, JobResult } from "./context.ts";
-import { findRecentFiles, updateChangeTimes } from "./recent-files.ts";
+import {
+  findRecentFiles,
+  findSettledTime,
+  getDirtyPageTime,
+  getLastPauseTime,
+  hasChanges,
+  updateChangeTimes,
+} from "./recent-files.ts";
 import type { BackupResult, Repository, StoredSnapshot, VolumeBackup } from "./restic/repository.ts";
 
 /**
@@ -19,16 +26,13 @@ import type { BackupResult, Repository, StoredSnapshot, VolumeBackup } from "./r
  */
 const liveTagPrefix = "live-since=";
 const firstPassTag = "first-pass";
-/**
- * Linux writes a dirty page back to disk within half of this time. While a memory-mapped page is dirty, further
- * writes to it do not update the file's timestamps.
- */
-const dirtyPageWindowMs = 60_000;
 const maxParallelVolumes = 4;
 /** The first pass also reads the files that have stopped changing, so only a later pass shows that a pause is too long. */
 const maxLivePasses = 3;
 /** A pass competes with the running task. The margin keeps a backup working whose pause would just fit. */
 const livePassMargin = 1.25;
+/** A generous estimate of how much longer restic takes than `find` to compare unchanged files. */
+const scanTimeFactor = 30;
 
 /** A volume to back up, and the parent snapshot that restic uses to detect unchanged files. */
 interface BackupSource {
@@ -38,6 +42,8 @@ interface BackupSource {
   readonly parent: string | undefined;
   /** If set, the parent snapshot may contain outdated versions of files that changed after this time. */
   readonly liveSince: number | undefined;
+  /** The time of the parent snapshot, if nothing wrote to the volume during that snapshot. */
+  readonly consistentAt: number | undefined;
 }
 
 export async function backUpVolumes(job: VolumesJob, repository: Repository, context: JobContext): Promise<JobResult> {
@@ -107,41 +113,47 @@ async function copyVolumes(
   const { engine, clock, leases, signal } = context;
   const run = (list: readonly BackupSource[], options: Pick<VolumeBackup, "tolerates" | "signal">) =>
     runBackupPass(list, options, repository, context);
-  const startedAt = clock.now();
-  const liveSources = sources.map((source) => {
-    const liveSince = Math.min(source.liveSince ?? startedAt, startedAt - dirtyPageWindowMs);
-    return { ...source, liveSince, tags: [...source.tags, `${liveTagPrefix}${Math.floor(liveSince / 1_000)}`] };
-  });
-  if (job.pause === undefined && job.isExclusive !== true)
+  const directories = sources.map(({ directory }) => directory);
+  if (job.pause === undefined && job.isExclusive !== true) {
+    const liveSources = toLiveSources(
+      sources,
+      job.isWarmUp ? await findSettledTime(directories, context) : getDirtyPageTime(clock.now()),
+    );
     return summarizeBackupResults(
       await repository.retryWhileLocked(() =>
         run(liveSources, { tolerates: job.isWarmUp ? "all" : "deleted", signal }),
       ),
     );
+  }
 
   const findContainers = (): readonly string[] =>
     (job.pause?.taskIds ?? []).flatMap((id) => context.findContainer(id) ?? []);
   // The engine limits the duration of a start. A long health check interval, however, must not prevent backups.
   while ((await waitForHealthChecks(context, findContainers(), signal)) === "starting") signal.throwIfAborted();
-  const firstPassSources = liveSources.map((source) => ({ ...source, tags: [...source.tags, firstPassTag] }));
   const { maxMs = 0 } = job.pause ?? {};
-  const { passes, lastPassMs } =
-    findContainers().length === 0
-      ? { passes: [], lastPassMs: 0 }
-      : await rehearsePause(maxMs, (previous) =>
-          repository.retryWhileLocked(async () => {
-            const list = firstPassSources.map((source, index) => ({
-              ...source,
-              parent: previous?.[index]?.snapshotId ?? source.parent,
-            }));
-            const passStartedAt = clock.monotonic();
-            const results = await run(list, { tolerates: "all", signal });
-            return { results, ms: clock.monotonic() - passStartedAt };
-          }),
-        );
+  const isRunning = findContainers().length > 0;
+  const isUnchanged = isRunning && (await fitsPauseUnchanged(sources, maxMs, context));
+  const needsFirstPass = isRunning && !isUnchanged;
+  const liveSources = needsFirstPass ? toLiveSources(sources, await findSettledTime(directories, context)) : [];
+  const firstPassSources = liveSources.map((source) => ({ ...source, tags: [...source.tags, firstPassTag] }));
+  const { passes, lastPassMs } = !needsFirstPass
+    ? { passes: [], lastPassMs: 0 }
+    : await rehearsePause(maxMs, (previous) =>
+        repository.retryWhileLocked(async () => {
+          const list = firstPassSources.map((source, index) => ({
+            ...source,
+            parent: previous?.[index]?.snapshotId ?? source.parent,
+          }));
+          const passStartedAt = clock.monotonic();
+          const results = await run(list, { tolerates: "all", signal });
+          return { results, ms: clock.monotonic() - passStartedAt };
+        }),
+      );
   const finalPassSources = sources.map((source, index) => {
     const parent = passes.at(-1)?.[index]?.snapshotId;
-    return parent === undefined ? source : { ...source, parent, liveSince: liveSources[index]?.liveSince };
+    if (parent !== undefined) return { ...source, parent, liveSince: liveSources[index]?.liveSince };
+    const { consistentAt } = source;
+    return isUnchanged && consistentAt ? { ...source, liveSince: getLastPauseTime(consistentAt, clock.now()) } : source;
   });
   const recentFiles = await awaitAll(
     finalPassSources.map(async ({ directory, liveSince }) =>
@@ -153,12 +165,12 @@ async function copyVolumes(
     const listWriters = async (): Promise<readonly string[]> =>
       job.isExclusive ? await checkVolumeWriters(engine, sources, containers) : [];
     const writers = await listWriters();
-    if (passes.length > 0)
-      context.onMessage(`pausing the task for up to about ${formatWaitTime(Math.min(lastPassMs, maxMs))}`);
+    const estimate = needsFirstPass ? `about ${formatWaitTime(Math.min(lastPassMs, maxMs))}, and ` : "";
+    if (containers.length > 0) context.onMessage(`pausing the task for ${estimate}at most ${formatWaitTime(maxMs)}`);
     let pausedMs = 0;
     const results = await leases.whilePaused(containers, { maxMs, signal }, async (paused) => {
       const pausedAt = clock.monotonic();
-      await updateChangeTimes(recentFiles.flat(), paused);
+      await awaitAll(directories.map((each, index) => updateChangeTimes(each, recentFiles[index] ?? [], paused)));
       const pass = await run(finalPassSources, { tolerates: "none", signal: paused });
       pausedMs = Math.round(clock.monotonic() - pausedAt);
       return pass;
@@ -167,6 +179,27 @@ async function copyVolumes(
       throw new Error("another container used the volume during the backup");
     return { ...summarizeBackupResults(results, passes.flat()), ...(containers.length > 0 && { pausedMs }) };
   });
+}
+
+function toLiveSources(sources: readonly BackupSource[], settledAt: number): readonly BackupSource[] {
+  return sources.map((source) => {
+    const liveSince = Math.min(source.liveSince ?? settledAt, settledAt);
+    return { ...source, liveSince, tags: [...source.tags, `${liveTagPrefix}${Math.floor(liveSince / 1_000)}`] };
+  });
+}
+
+/** Whether a first pass would have nothing to copy, and is not needed to predict that the pause fits either. */
+async function fitsPauseUnchanged(
+  sources: readonly BackupSource[],
+  maxMs: number,
+  { clock, signal }: JobContext,
+): Promise<boolean> {
+  const startedAt = clock.monotonic();
+  for (const { directory, consistentAt } of sources) {
+    const isKnown = consistentAt !== undefined && consistentAt <= clock.now();
+    if (!isKnown || (await hasChanges(directory, consistentAt, signal))) return false;
+  }
+  return (clock.monotonic() - startedAt) * scanTimeFactor <= maxMs;
 }
 
 /**
@@ -196,7 +229,7 @@ async function rehearsePause(
 function findParentSnapshot(
   snapshots: readonly StoredSnapshot[],
   directory: string,
-): Pick<BackupSource, "parent" | "liveSince"> {
+): Pick<BackupSource, "parent" | "liveSince" | "consistentAt"> {
   const findLiveTag = ({ tags }: StoredSnapshot): string | undefined =>
     tags.find((tag) => tag.startsWith(liveTagPrefix));
   const parent = snapshots.findLast(
@@ -208,6 +241,7 @@ function findParentSnapshot(
   return {
     parent: parent?.id,
     liveSince: tag === undefined ? undefined : 1_000 * Number(tag.slice(liveTagPrefix.length)),
+    consistentAt: tag === undefined ? parent?.time : undefined,
   };
 }
 
