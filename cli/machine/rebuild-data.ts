@@ -1,3 +1,4 @@
+import { awaitAll } from "../../base/io/parallel.ts";
 import { everyLoss } from "../../base/loss-names.ts";
 import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
@@ -43,7 +44,9 @@ export async function restoreData(
   cluster: NodeApi,
   successors: ReadonlyMap<string, string>,
 ): Promise<void> {
-  const errors = await recoverReplicas(session, cluster, successors);
+  const groups = groupLostNodes((await readRebuildStatus(cluster)).LostReplicas);
+  const results = await awaitAll(groups.map((lostIds) => recoverReplicas(session, cluster, lostIds, successors)));
+  const errors = new Map(results.flatMap((each) => [...each]));
   await abandonVolumes(session, cluster);
   const { LostReplicas, PendingDumps } = await readRebuildStatus(cluster);
   const failures = LostReplicas.map((replica) => {
@@ -61,6 +64,13 @@ export async function restoreData(
   );
 }
 
+/** The groups are recovered in parallel. Volumes with one name need different nodes, so they must be placed in turn. */
+function groupLostNodes(replicas: readonly LostReplica[]): readonly (readonly string[])[] {
+  const ids = [...new Set(replicas.map(({ NodeID }) => NodeID))];
+  const copies = new Set(replicas.flatMap(({ NodeID, Volumes }) => Volumes.map((name) => `${NodeID}/${name}`)));
+  return new Set(replicas.flatMap(({ Volumes }) => Volumes)).size < copies.size ? [ids] : ids.map((id) => [id]);
+}
+
 function getName({ Service, Slot }: LostReplica): string {
   return `${Service}.${Slot}`;
 }
@@ -69,11 +79,14 @@ function getName({ Service, Slot }: LostReplica): string {
 async function recoverReplicas(
   session: Session,
   cluster: NodeApi,
+  lostIds: readonly string[],
   successors: ReadonlyMap<string, string>,
 ): Promise<ReadonlyMap<string, string>> {
   const [errors, recovered] = [new Map<string, string>(), new Set<string>()];
   for (;;) {
-    const { LostReplicas } = await readRebuildStatus(cluster);
+    const LostReplicas = (await readRebuildStatus(cluster)).LostReplicas.filter(({ NodeID }) =>
+      lostIds.includes(NodeID),
+    );
     const pending = LostReplicas.filter(({ Source }) => Source === "backup" || Source === "optional").filter(
       (replica) => !errors.has(getName(replica)) && !recovered.has(getName(replica)),
     );
