@@ -1,10 +1,13 @@
 import { findBackupTarget } from "../../../model/backup/coverage.ts";
+import { hasFailedBackupBeforeUpdate } from "../../../model/backup/image-backups.ts";
 import { coversRetention, defaultRetention, formatRetention } from "../../../model/backup/retention.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { type BackupPolicy, getBackupPolicy, selectBackupVolumes } from "../../../model/labels/features/backups.ts";
 import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
+import { isDatabaseService } from "../../../model/service/database-service.ts";
 import { isDataMount } from "../../../model/service/mount-kind.ts";
+import { isSameImage, shortenImage } from "../../../model/service/same-image.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { listDataSources } from "../../../model/stack/spec.ts";
 import { formatVolumeName } from "../../../model/volume/display-name.ts";
@@ -91,6 +94,19 @@ export function listShorterRetention(
   const [from, to] = [formatRetention(keep), formatRetention(next.keep)];
   const Message = `service ${name} keeps only ${to} instead of ${from}, so its next backup deletes older backups: to prevent that, restore the setting (skein.backup.keep)`;
   return [{ Kind: "backups", Name: toLossName("backups", `${name}+${to}`), Service: name, Message }];
+}
+
+/** The first failure of a backup before a new image stops the update. Another failure does not, so it needs consent. */
+export function listUnprotectedUpgrade(
+  { before: view }: Transition,
+  { name, before, after }: ServiceTransition,
+): readonly Loss[] {
+  if (before === undefined || after === undefined) return [];
+  const { Image } = after.spec.TaskTemplate.ContainerSpec;
+  if (isSameImage(before.spec.TaskTemplate.ContainerSpec.Image, Image) || !isDatabaseService(before.spec)) return [];
+  if (findBackupTarget(view, after.spec) === undefined || !hasFailedBackupBeforeUpdate(view, before.id)) return [];
+  const Message = `service ${name} may get the image ${shortenImage(Image)} without a backup, because the last backup before a new image has failed: to prevent that, fix the cause, and run "skein backup run ${name}"`;
+  return [{ Kind: "backups", Name: toLossName("backups", `${name}+${shortenImage(Image)}`), Service: name, Message }];
 }
 
 /** One name template gives each service its own volumes. */

@@ -3,13 +3,12 @@ import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import { describeRemovedMembers } from "../../../model/service/members.ts";
 import { listLostAccess } from "./access.ts";
 import { listHiddenDirectories, listLostAnonymousVolumes } from "./anonymous-volumes.ts";
-import { listLostCopies, listShorterRetention } from "./copies.ts";
+import { listLostCopies, listShorterRetention, listUnprotectedUpgrade } from "./copies.ts";
 import { listLostData } from "./data.ts";
 import { listDowngrades } from "./images.ts";
 import { listRevertedSecrets } from "./secrets.ts";
 import { listCrossStackNames } from "./short-names.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
-import { listUnprotectedUpgrade } from "./upgrades.ts";
 import { listLostVariables } from "./variables.ts";
 
 /**
