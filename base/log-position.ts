@@ -22,19 +22,25 @@ export interface StreamPosition {
 export interface LogPosition {
   /** The timestamp of the first line. Earlier lines were excluded by `tail` or `since`. */
   readonly first: string;
-  readonly stdout?: StreamPosition;
-  readonly stderr?: StreamPosition;
+  readonly stdout?: StreamPosition | undefined;
+  readonly stderr?: StreamPosition | undefined;
 }
 
 const nanosPerSecond = 1_000_000_000n;
 
 export function advancePosition(
   position: LogPosition | undefined,
-  { stream, timestamp, text }: TimestampedLogLine,
+  { stream, timestamp, text }: Omit<TimestampedLogLine, "text"> & { readonly text: Pick<Uint8Array, "length"> },
 ): LogPosition {
   const last = position?.[stream];
   const bytes = text.length + (last?.timestamp === timestamp ? last.bytes : 0);
-  return { first: timestamp, ...position, [stream]: { timestamp, bytes } };
+  const next = { timestamp, bytes };
+  // This runs for every line, and a spread with a computed key is several times slower.
+  return {
+    first: position?.first ?? timestamp,
+    stdout: stream === "stdout" ? next : position?.stdout,
+    stderr: stream === "stderr" ? next : position?.stderr,
+  };
 }
 
 /**

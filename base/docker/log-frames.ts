@@ -46,24 +46,24 @@ export class LogFrameDecoder {
     this.#chunks.push(chunk);
     this.#bufferedLength += chunk.length;
     if (this.#bufferedLength < this.#requiredLength) return [];
-    let bytes = concatBytes(this.#chunks);
+    const { buffer, byteOffset, length: totalLength } = concatBytes(this.#chunks);
+    const view = new DataView(buffer, byteOffset, totalLength);
     const frames: LogFrame[] = [];
+    let start = 0;
     this.#requiredLength = headerLength;
-    while (bytes.length >= headerLength) {
-      const header = new DataView(bytes.buffer, bytes.byteOffset, headerLength);
-      const stream = streams[header.getUint8(0)];
-      const length = header.getUint32(4);
+    while (totalLength - start >= headerLength) {
+      const stream = streams[view.getUint8(start)];
+      const length = view.getUint32(start + 4);
       if (stream === undefined || length > this.#maxLength) throw this.#createError(length);
-      const end = headerLength + length;
-      if (end > bytes.length) {
-        this.#requiredLength = end;
+      if (start + headerLength + length > totalLength) {
+        this.#requiredLength = headerLength + length;
         break;
       }
-      frames.push({ stream, payload: bytes.subarray(headerLength, end) });
-      bytes = bytes.subarray(end);
+      frames.push({ stream, payload: new Uint8Array(buffer, byteOffset + start + headerLength, length) });
+      start += headerLength + length;
     }
-    this.#chunks = bytes.length === 0 ? [] : [bytes];
-    this.#bufferedLength = bytes.length;
+    this.#bufferedLength = totalLength - start;
+    this.#chunks = start === totalLength ? [] : [new Uint8Array(buffer, byteOffset + start, this.#bufferedLength)];
     return frames;
   }
 }

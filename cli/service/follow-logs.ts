@@ -22,13 +22,13 @@ const reconnectDelayMs = 500;
 
 /**
  * Follows a multiplexed log stream, and reconnects if the daemon restarts. The daemon itself handles all other
- * interruptions. Frames include timestamps and details only if `query` requests them.
+ * interruptions. Yields the frames of each chunk together. Frames include timestamps and details only if `query` requests them.
  */
 export async function* followFrames(
   { api, signal, terminal }: Context,
   path: string,
   query: Query,
-): AsyncGenerator<Frame> {
+): AsyncGenerator<Iterable<Frame>> {
   let progress: LogProgress | undefined;
   let isConnected = true;
   for (;;) {
@@ -42,7 +42,7 @@ export async function* followFrames(
       if (!isConnected) terminal.warn("skein: warning: reconnected to the daemon; resuming logs\n");
       isConnected = true;
       const decodeFrames = createFrameReader();
-      for await (const chunk of readChunks(response)) yield* progress.accept(decodeFrames(chunk));
+      for await (const chunk of readChunks(response)) yield progress.accept(decodeFrames(chunk));
       return;
     } catch (error) {
       if (!(error instanceof UnavailableError) || progress === undefined || signal.aborted) throw error;
@@ -98,7 +98,7 @@ class LogProgress {
       }
       const { taskId, timestamp = "", details, text } = parseLogLine(frame.text, true);
       const isWarning = details.includes("skein.warning=true");
-      const unprintedText = isWarning ? text : this.#advance(taskId, { stream, timestamp, text: Buffer.from(text) });
+      const unprintedText = isWarning ? text : this.#advance(taskId, { stream, timestamp, text });
       if (unprintedText === undefined) continue;
       const allDetails = frame.text.slice(timestamp.length + 1, frame.text.length - text.length);
       const prefix = `${"timestamps" in this.#query ? `${timestamp} ` : ""}${"details" in this.#query ? allDetails : ""}`;
@@ -106,13 +106,19 @@ class LogProgress {
     }
   }
 
-  #advance(taskId: string, line: TimestampedLogLine): string | undefined {
+  #advance(taskId: string, line: Omit<TimestampedLogLine, "text"> & { readonly text: string }): string | undefined {
+    const { stream, timestamp } = line;
     const position = this.#positions.get(taskId);
-    if (position === undefined && parseTimestampNanos(line.timestamp) < this.#floorNanos) return undefined;
+    if (position === undefined && parseTimestampNanos(timestamp) < this.#floorNanos) return undefined;
     const replay = this.#replays.get(taskId);
-    const text = replay === undefined ? line.text : replay.filter(line);
+    if (replay === undefined) {
+      const text = { length: Buffer.byteLength(line.text) };
+      this.#positions.set(taskId, advancePosition(position, { stream, timestamp, text }));
+      return line.text;
+    }
+    const text = replay.filter({ stream, timestamp, text: Buffer.from(line.text) });
     if (text === undefined) return undefined;
-    this.#positions.set(taskId, advancePosition(position, { ...line, text }));
+    this.#positions.set(taskId, advancePosition(position, { stream, timestamp, text }));
     return Buffer.from(text).toString("utf8");
   }
 }

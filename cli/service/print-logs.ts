@@ -69,12 +69,12 @@ export async function printLogs(
     stdout: "1",
     tail: values.tail ?? "all",
   };
-  const printFrame = createFramePrinter(context, values, slots);
+  const printFrames = createFramePrinter(context, values, slots);
   if (values.follow === true && !isTty) {
-    for await (const frame of followFrames(context, path, query)) await printFrame(frame);
+    for await (const frames of followFrames(context, path, query)) await printFrames(frames);
     return;
   }
-  const print = isTty ? createRawPrinter(context) : createChunkPrinter(printFrame);
+  const print = isTty ? createRawPrinter(context) : createChunkPrinter(printFrames);
   for await (const chunk of readChunks(await context.api.stream(path, query, context.signal))) await print(chunk);
 }
 
@@ -83,45 +83,53 @@ function createRawPrinter({ terminal }: Context): (chunk: Buffer) => Promise<voi
   return async (chunk) => terminal.exact.print(decoder.write(chunk));
 }
 
-function createFramePrinter(context: Context, values: LogValues, slots: number): (frame: Frame) => Promise<void> {
-  const { terminal } = context;
-  const prefix = createLogPrefixFormatter(context.api, values, String(slots).length);
-  return async (frame) => {
-    if (frame.stream === "system")
-      throw new CliError(`error from daemon in stream: ${indentContinuationLines(frame.text)}`);
-    const isError = frame.stream === "stderr";
-    const isTerminal = isError ? terminal.isStderrInteractive : terminal.isInteractive;
-    // Output from many containers is interleaved, so escape control characters that could overwrite another container's
-    // lines.
-    const sanitize = isTerminal ? escapeLogText : (text: string): string => text;
-    const line = values.raw === true ? frame.text : await formatLogLine(frame.text, values, { prefix, sanitize });
-    if (isError) terminal.exact.warn(line);
-    else terminal.exact.print(line);
-  };
-}
+type FramePrinter = (frames: Iterable<Frame>) => Promise<void>;
 
-function createChunkPrinter(print: (frame: Frame) => Promise<void>): (chunk: Buffer) => Promise<void> {
-  const decodeFrames = createFrameReader();
-  return async (chunk) => {
-    for (const frame of decodeFrames(chunk)) await print(frame);
-  };
-}
-
-async function formatLogLine(
-  text: string,
-  values: LogValues,
-  { prefix, sanitize }: { prefix: (line: LogLine) => Promise<string>; sanitize: (text: string) => string },
-): Promise<string> {
-  const line = parseLogLine(text, values.timestamps === true);
-  if (line.taskId === "") return sanitize(line.text); // A warning about the whole request.
-  const time = line.timestamp === undefined ? "" : `${line.timestamp} `;
-  const details = values.details === true ? `${line.details} ` : "";
-  return `${escapeLine(`${time}${await prefix(line)}    | ${details}`)}${sanitize(line.text)}`;
-}
-
-/** Builds the `<service>.<slot>.<task>@<node>` prefix. Names are resolved once per task. */
-function createLogPrefixFormatter(api: Api, values: LogValues, width: number): (line: LogLine) => Promise<string> {
+/** Prints consecutive lines of the same stream with one write. */
+function createFramePrinter({ api, terminal }: Context, values: LogValues, slots: number): FramePrinter {
+  const formatPrefix = createLogPrefixFormatter(api, values, String(slots).length);
   const prefixByTaskId = new Map<string, string>();
+  let [pendingText, isError] = ["", false];
+  const flush = (): void => {
+    if (pendingText !== "") terminal.exact[isError ? "warn" : "print"](pendingText);
+    pendingText = "";
+  };
+  // Output from many containers is interleaved, so escape control characters that could overwrite another container's
+  // lines.
+  const sanitize = (text: string): string =>
+    (isError ? terminal.isStderrInteractive : terminal.isInteractive) ? escapeLogText(text) : text;
+  const formatLine = (line: LogLine): string => {
+    if (line.taskId === "") return sanitize(line.text); // A warning about the whole request.
+    const time = line.timestamp === undefined ? "" : `${escapeLine(line.timestamp)} `;
+    const details = values.details === true ? `${escapeLine(line.details)} ` : "";
+    return `${time}${prefixByTaskId.get(line.taskId)}${details}${sanitize(line.text)}`;
+  };
+  return async (frames) => {
+    try {
+      for (const { stream, text } of frames) {
+        if (stream === "system") throw new CliError(`error from daemon in stream: ${indentContinuationLines(text)}`);
+        if (isError !== (stream === "stderr")) flush();
+        isError = stream === "stderr";
+        const line = values.raw === true ? undefined : parseLogLine(text, values.timestamps === true);
+        if (line !== undefined && line.taskId !== "" && !prefixByTaskId.has(line.taskId)) {
+          flush();
+          prefixByTaskId.set(line.taskId, `${escapeLine(await formatPrefix(line))}    | `);
+        }
+        pendingText += line === undefined ? text : formatLine(line);
+      }
+    } finally {
+      flush();
+    }
+  };
+}
+
+function createChunkPrinter(print: FramePrinter): (chunk: Buffer) => Promise<void> {
+  const decodeFrames = createFrameReader();
+  return (chunk) => print(decodeFrames(chunk));
+}
+
+/** Builds the `<service>.<slot>.<task>@<node>` prefix. */
+function createLogPrefixFormatter(api: Api, values: LogValues, width: number): (line: LogLine) => Promise<string> {
   const resolvesNames = values["no-resolve"] !== true;
   const getNodeName = async (id: string): Promise<string> => {
     const node = resolvesNames ? await ignoreUnavailable(api.get<Node>(`/nodes/${id}`)) : undefined;
@@ -139,14 +147,10 @@ function createLogPrefixFormatter(api: Api, values: LogValues, width: number): (
     ];
   };
   return async (line) => {
-    const cachedPrefix = prefixByTaskId.get(line.taskId);
-    if (cachedPrefix !== undefined) return cachedPrefix;
     const [service, slot] = await getTaskName(line);
     const id = values["no-trunc"] === true ? line.taskId : shortId(line.taskId);
     const name = `${service}.${slot}${values["no-task-ids"] === true ? "" : `.${id}`}`;
-    const prefix = `${name}@${await getNodeName(line.nodeId)}${" ".repeat(Math.max(0, width - slot.length))}`;
-    prefixByTaskId.set(line.taskId, prefix);
-    return prefix;
+    return `${name}@${await getNodeName(line.nodeId)}${" ".repeat(Math.max(0, width - slot.length))}`;
   };
 }
 

@@ -25,18 +25,42 @@ export interface LogLine {
   readonly taskId: string;
   readonly serviceId: string;
   /** Such as "web.1". Only Skein's own log routes send the name. */
-  readonly taskName?: string;
+  readonly taskName: string | undefined;
   /** The log details as "k=v,k=v", excluding the swarm IDs. */
   readonly details: string;
   /** The log text, including its newline. */
   readonly text: string;
 }
 
+type LogDetails = Omit<LogLine, "timestamp" | "text">;
+
+/** All lines of a task have the same details, which take far longer to parse than the rest of the line. */
+const parsedDetails = new Map<string, LogDetails>();
+const maxParsedDetails = 1_000;
+
 /** Parses a log line in the format "[timestamp] details text". */
 export function parseLogLine(line: string, hasTimestamp: boolean): LogLine {
-  const pattern = hasTimestamp ? /^(\S+) (\S*) ([\s\S]*)$/ : /^()(\S*) ([\s\S]*)$/;
-  const [, timestamp, details = "", text = ""] = pattern.exec(line) ?? [];
-  if (timestamp === undefined) throw new CliError(`invalid context in log message: ${line}`);
+  const start = hasTimestamp ? line.indexOf(" ") + 1 : 0;
+  const end = line.indexOf(" ", start);
+  const timestamp = hasTimestamp ? line.slice(0, start - 1) : undefined;
+  if (end === -1 || (timestamp !== undefined && !/^\S+$/.test(timestamp))) throw createContextError(line);
+  const encoded = line.slice(start, end);
+  let parsed = parsedDetails.get(encoded);
+  if (parsed === undefined) {
+    if (/\s/.test(encoded)) throw createContextError(line);
+    if (parsedDetails.size >= maxParsedDetails) parsedDetails.clear();
+    parsed = parseDetails(encoded);
+    parsedDetails.set(encoded, parsed);
+  }
+  const { nodeId, serviceId, taskId, taskName, details } = parsed;
+  return { timestamp, nodeId, serviceId, taskId, taskName, details, text: line.slice(end + 1) };
+}
+
+function createContextError(line: string): CliError {
+  return new CliError(`invalid context in log message: ${line}`);
+}
+
+function parseDetails(details: string): LogDetails {
   if (details.length > maxDetailsLength) throw new CliError("invalid log message: the details are too long");
   const detailsByKey = new Map(
     details.split(",").map((pair): [string, string] => {
@@ -53,13 +77,7 @@ export function parseLogLine(line: string, hasTimestamp: boolean): LogLine {
   const taskName = detailsByKey.get("skein.task");
   detailsByKey.delete("skein.task");
   const otherDetails = [...detailsByKey].filter(([key]) => key !== "").map(([key, value]) => `${key}=${value}`);
-  return {
-    timestamp: hasTimestamp ? timestamp : undefined,
-    ...ids,
-    ...(taskName !== undefined && { taskName }),
-    details: otherDetails.toSorted().join(","),
-    text,
-  };
+  return { ...ids, taskName, details: otherDetails.toSorted().join(",") };
 }
 
 function decodeDetail(text: string): string {

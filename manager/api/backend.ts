@@ -314,7 +314,7 @@ export interface ManagerBackend extends ReadBackend {
    * the client is following a service. Problems are reported as `warning` records if `follow` is set, and as `error`
    * records otherwise.
    */
-  logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord>;
+  logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<readonly LogRecord[]>;
   /**
    * Streams all changes committed from now on, each with the previous version of the object. Fails if the reader is too
    * slow.

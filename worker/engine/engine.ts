@@ -101,7 +101,8 @@ export interface Engine {
    * becomes unavailable.
    */
   events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>>;
-  logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine>;
+  /** Yields the lines in batches, because a promise for each line would cost more than decoding the line. */
+  logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<readonly LogLine[]>;
   /**
    * Returns the volume and all containers that mount it, including stopped containers. Returns undefined if the volume
    * does not exist. A tracked host path is a volume whose device is that path. `createVolume` and `removeVolume` only

@@ -1,3 +1,4 @@
+import type { TaskId } from "../../../base/id.ts";
 import type { TimestampedLogLine } from "../../../base/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
 import type { Call } from "../call.ts";
@@ -25,32 +26,39 @@ export function getLogHeaders({ minor }: Call, { framed }: LogFormat): Readonly<
   return { "content-type": `application/vnd.docker.${framed && minor >= 42 ? "multiplexed-stream" : "raw-stream"}` };
 }
 
-/**
- * Encodes a log record in Docker's log stream format: timestamp, details, text. Returns no bytes for internal records.
- */
-export function convertLog(record: LogRecord, format: LogFormat): Uint8Array {
-  switch (record.kind) {
-    case "line": {
-      const name = record.name ? `,skein.task=${encodeURIComponent(record.name)}` : "";
-      return convertLine(record, `${formatDetails(record)}${name}`, format);
-    }
-    case "warning": {
+interface Frame {
+  readonly stream: number;
+  /** Only ASCII characters. */
+  readonly prefix: string;
+  readonly text: Uint8Array;
+}
+
+/** Encodes log records in Docker's log stream format: timestamp, details, text. Skips internal records. */
+export function convertLog(records: readonly LogRecord[], format: LogFormat): Uint8Array {
+  const frames: Frame[] = [];
+  const addLine = ({ stream, timestamp, text }: TimestampedLogLine, details: string): void => {
+    const prefix = `${format.timestamps ? `${timestamp} ` : ""}${format.details ? details : ""}`;
+    frames.push({ stream: streams[stream], prefix, text });
+  };
+  const detailsByTask = new Map<TaskId, string>();
+  for (const record of records) {
+    if (record.kind === "line") {
+      let details = detailsByTask.get(record.taskId);
+      if (details === undefined) {
+        details = `${formatDetails(record)}${record.name ? `,skein.task=${encodeURIComponent(record.name)}` : ""} `;
+        detailsByTask.set(record.taskId, details);
+      }
+      addLine(record, details);
+    } else if (record.kind === "warning") {
       // Docker's log stream has no frame type for warnings, so send the warning as a line on stderr.
       const timestamp = new Date(record.at).toISOString().replace("Z", "000000Z");
       const text = Buffer.from(`skein: warning: ${record.message}\n`);
-      const details = `${formatDetails(record)}${record.isResumed ? ",skein.resumed=true" : ""},skein.warning=true`;
-      return convertLine({ stream: "stderr", timestamp, text }, details, format);
-    }
-    case "error":
-      return encodeFrame(streams.error, Buffer.from(`Error grabbing logs: ${record.message}\n`), format);
-    default:
-      return new Uint8Array();
+      const details = `${formatDetails(record)}${record.isResumed ? ",skein.resumed=true" : ""},skein.warning=true `;
+      addLine({ stream: "stderr", timestamp, text }, details);
+    } else if (record.kind === "error")
+      frames.push({ stream: streams.error, prefix: "", text: Buffer.from(`Error grabbing logs: ${record.message}\n`) });
   }
-}
-
-function convertLine({ stream, timestamp, text }: TimestampedLogLine, details: string, format: LogFormat): Uint8Array {
-  const prefix = `${format.timestamps ? `${timestamp} ` : ""}${format.details ? `${details} ` : ""}`;
-  return encodeFrame(streams[stream], Buffer.concat([Buffer.from(prefix), text]), format);
+  return encodeFrames(frames, format);
 }
 
 /** Formats a line's details. `docker service logs` requires these three keys, in sorted order. */
@@ -64,10 +72,21 @@ function formatDetails(line: LogOrigin): string {
     .join(",");
 }
 
-function encodeFrame(stream: number, payload: Buffer, { framed }: LogFormat): Uint8Array {
-  if (!framed) return payload;
-  const head = Buffer.alloc(8);
-  head[0] = stream;
-  head.writeUInt32BE(payload.length, 4);
-  return Buffer.concat([head, payload]);
+function encodeFrames(frames: readonly Frame[], { framed }: LogFormat): Uint8Array {
+  const headerBytes = framed ? 8 : 0;
+  const bytes = Buffer.alloc(
+    frames.reduce((sum, { prefix, text }) => sum + headerBytes + prefix.length + text.length, 0),
+  );
+  let offset = 0;
+  for (const { stream, prefix, text } of frames) {
+    if (framed) {
+      bytes[offset] = stream;
+      bytes.writeUInt32BE(prefix.length + text.length, offset + 4);
+    }
+    offset += headerBytes;
+    offset += bytes.write(prefix, offset, "latin1");
+    bytes.set(text, offset);
+    offset += text.length;
+  }
+  return bytes;
 }

@@ -161,14 +161,14 @@ class ResumableLogStream {
 
   *#render(records: readonly LogRecord[]): Generator<Uint8Array> {
     for (const record of records) this.#trackPosition(record);
-    const bytes = Buffer.concat(records.map((record) => convertLog(record, this.#options.format)));
+    const bytes = convertLog(records, this.#options.format);
     if (bytes.length > 0) yield bytes;
   }
 
   #trackPosition(record: LogRecord): void {
     if (record.kind === "line") {
       const { nodeId, serviceId, taskId } = record;
-      this.#origin = { nodeId, serviceId, taskId };
+      if (this.#origin?.taskId !== taskId) this.#origin = { nodeId, serviceId, taskId };
       this.#positions.set(taskId, advancePosition(this.#positions.get(taskId), record));
     } else if (record.kind === "finished" || record.kind === "removed") {
       this.#positions.delete(record.taskId);

@@ -12,6 +12,20 @@ import { readJson } from "../http/body.ts";
  */
 
 export const recordsHeader = "skein-log-records";
+/** With this value of `recordsHeader`, the request also accepts `LineGroup` records. */
+const groupedLines = "grouped";
+
+type LineRecord = Extract<LogRecord, { readonly kind: "line" }>;
+
+/** Consecutive lines of one task. A record for each line would take several times as long to encode and decode. */
+interface LineGroup extends Omit<LineRecord, "kind" | "stream" | "timestamp" | "text"> {
+  readonly kind: "lines";
+  readonly streams: readonly LineRecord["stream"][];
+  readonly timestamps: readonly string[];
+  readonly lengths: readonly number[];
+  /** The text of all lines, in base64. */
+  readonly text: string;
+}
 
 /** The value of `recordsHeader` in the response. */
 export interface RecordStreamInfo {
@@ -44,7 +58,7 @@ const resumeBody = objectSchema<ResumeBody>(
 
 /** Converts the call to a request for log records. `resume` is undefined for the first request. */
 export function toRecordRequest(call: Call, resume?: LogResume): Call {
-  const headers = { ...call.headers, [recordsHeader]: "1", "content-type": "application/json" };
+  const headers = { ...call.headers, [recordsHeader]: groupedLines, "content-type": "application/json" };
   const positions = [...(resume?.positions ?? [])].map(([taskId, known]) => ({ taskId, ...known }));
   const body = resume === undefined ? {} : { ...resume, finished: [...resume.finished], positions };
   return { ...call, headers, body: Buffer.from(JSON.stringify(body)) };
@@ -64,19 +78,54 @@ export function parseResume(call: Call, now: number): LogResume {
   };
 }
 
-export function encodeRecord(record: LogRecord): Uint8Array {
-  const json = record.kind === "line" ? { ...record, text: Buffer.from(record.text).toString("base64") } : record;
-  return Buffer.from(`${JSON.stringify(json)}\n`);
+export function encodeRecords(records: readonly LogRecord[], { headers }: Pick<Call, "headers">): Uint8Array {
+  const acceptsGroups = headers[recordsHeader] === groupedLines;
+  const encoded: object[] = [];
+  let lines: LineRecord[] = [];
+  const closeGroup = (): void => {
+    if (lines[0] !== undefined) encoded.push(toLineGroup(lines[0], lines));
+    lines = [];
+  };
+  for (const record of records) {
+    if (record.kind !== "line" || record.taskId !== lines[0]?.taskId) closeGroup();
+    if (record.kind !== "line") encoded.push(record);
+    else if (acceptsGroups) lines.push(record);
+    else encoded.push({ ...record, text: Buffer.from(record.text).toString("base64") });
+  }
+  closeGroup();
+  return Buffer.from(encoded.map((record) => `${JSON.stringify(record)}\n`).join(""));
+}
+
+function toLineGroup({ nodeId, serviceId, taskId, name = "" }: LineRecord, lines: readonly LineRecord[]): LineGroup {
+  return {
+    kind: "lines",
+    ...{ nodeId, serviceId, taskId, name },
+    streams: lines.map(({ stream }) => stream),
+    timestamps: lines.map(({ timestamp }) => timestamp),
+    lengths: lines.map(({ text }) => text.length),
+    text: Buffer.concat(lines.map(({ text }) => text)).toString("base64"),
+  };
 }
 
 /** Decodes a chunk that contains only whole lines. */
-export function decodeRecords(lines: Uint8Array): readonly LogRecord[] {
-  return Buffer.from(lines)
-    .toString("utf8")
-    .split("\n")
-    .slice(0, -1)
-    .map((line) => {
-      const record = JSON.parse(line) as LogRecord; // The cast is safe because another manager wrote the line.
-      return record.kind === "line" ? { ...record, text: Buffer.from(String(record.text), "base64") } : record;
-    });
+export function decodeRecords(chunk: Uint8Array): readonly LogRecord[] {
+  const records: LogRecord[] = [];
+  for (const line of Buffer.from(chunk).toString("utf8").split("\n").slice(0, -1)) {
+    const record = JSON.parse(line) as LogRecord | LineGroup; // The cast is safe because another manager wrote the line.
+    if (record.kind === "lines") records.push(...splitLineGroup(record));
+    else
+      records.push(record.kind === "line" ? { ...record, text: Buffer.from(String(record.text), "base64") } : record);
+  }
+  return records;
+}
+
+function splitLineGroup({ nodeId, serviceId, taskId, name = "", ...group }: LineGroup): readonly LineRecord[] {
+  const { buffer, byteOffset } = Buffer.from(group.text, "base64");
+  let offset = byteOffset;
+  return group.lengths.map((length, index) => {
+    const [stream, timestamp] = [group.streams[index] ?? "stdout", group.timestamps[index] ?? ""];
+    const text = new Uint8Array(buffer, offset, length);
+    offset += length;
+    return { kind: "line", nodeId, serviceId, taskId, stream, timestamp, text, name };
+  });
 }

@@ -8,7 +8,7 @@ import type { LogRecord, LogsRequest, ManagerBackend } from "../backend.ts";
 import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
 import { convertLog, getLogFormat, getLogHeaders } from "../convert/log.ts";
 import { parseLenientBoolean } from "../http/query.ts";
-import { encodeRecord, parseResume, type RecordStreamInfo, recordsHeader } from "../logs/record-stream.ts";
+import { encodeRecords, parseResume, type RecordStreamInfo, recordsHeader } from "../logs/record-stream.ts";
 import { findService, findTask } from "../rows.ts";
 
 export function logRoutes(): readonly ClusterRoute[] {
@@ -44,10 +44,12 @@ function withMaskedLogs(manager: ManagerBackend, task: Task): Pick<ManagerBacken
   return {
     now: () => manager.now(),
     async *logs(request, signal) {
-      for await (const record of manager.logs(request, signal))
-        yield record.kind === "line"
-          ? { ...record, text: Buffer.from(redact(Buffer.from(record.text).toString())) }
-          : record;
+      for await (const records of manager.logs(request, signal))
+        yield records.map((record) =>
+          record.kind === "line"
+            ? { ...record, text: Buffer.from(redact(Buffer.from(record.text).toString())) }
+            : record,
+        );
     },
   };
 }
@@ -66,29 +68,29 @@ export function streamLogs(
     return {
       status: 200,
       headers,
-      body: encodeRecords(() => manager.logs({ ...request, resume }, call.signal), encodeRecord),
+      body: encodeBatches(
+        () => manager.logs({ ...request, resume }, call.signal),
+        (records) => encodeRecords(records, call),
+      ),
     };
   }
   const format = getLogFormat(call, isTerminal);
-  const body = encodeRecords(
+  const body = encodeBatches(
     () => manager.logs(request, call.signal),
-    (record) => convertLog(record, format),
+    (records) => convertLog(records, format),
   );
   return { status: 200, headers: getLogHeaders(call, format), body };
 }
 
-/** Without this limit, a fast client would get the buffered lines of all tasks at once, which delays heartbeats. */
-const recordsPerTurn = 256;
-
-async function* encodeRecords(
-  read: () => AsyncIterable<LogRecord>,
-  encode: (record: LogRecord) => Uint8Array,
+async function* encodeBatches(
+  read: () => AsyncIterable<readonly LogRecord[]>,
+  encode: (records: readonly LogRecord[]) => Uint8Array,
 ): AsyncGenerator<Uint8Array> {
-  let count = 0;
-  for await (const record of read()) {
-    if (++count % recordsPerTurn === 0) await setImmediate();
-    const bytes = encode(record);
+  for await (const records of read()) {
+    const bytes = encode(records);
     if (bytes.length > 0) yield bytes;
+    // Otherwise a fast client would get the buffered lines of all tasks at once, which delays heartbeats.
+    await setImmediate();
   }
 }
 

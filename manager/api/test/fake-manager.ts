@@ -240,9 +240,9 @@ export class FakeManager implements ManagerBackend {
     return "SWMKEY-1-new";
   }
 
-  async *logs(request: LogsRequest, signal: AbortSignal): AsyncGenerator<LogRecord> {
+  async *logs(request: LogsRequest, signal: AbortSignal): AsyncGenerator<readonly LogRecord[]> {
     this.logRequests.push(request);
-    yield* this.logRecords;
+    yield this.logRecords;
     if (!request.follow) return;
     await waitForAbort(signal);
     this.#onFollowerDisconnect();

@@ -1,6 +1,6 @@
 interface AsyncQueueHooks<Item> {
   readonly onClosed?: () => void;
-  /** Called after each item is read, with the total weight of the remaining items. */
+  /** Called after each read, with the total weight of the remaining items. */
   readonly onTaken?: (left: number) => void;
   /** The weight of one item; 1 by default. */
   readonly weightOf?: (item: Item) => number;
@@ -44,14 +44,34 @@ export class AsyncQueue<Item> implements AsyncIterable<Item> {
     this.#wake?.();
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Item> {
+  [Symbol.asyncIterator](): AsyncGenerator<Item> {
+    return this.#read(() => this.#take(1)[0] as Item); // The cast is safe because the queue is not empty.
+  }
+
+  /** Reads all waiting items at once, but ends a batch when it has reached `maxWeight`. */
+  readBatches(maxWeight: number): AsyncGenerator<readonly Item[]> {
+    return this.#read(() => {
+      let weight = 0;
+      const last = this.#items.findIndex((item) => {
+        weight += this.#weightOf(item);
+        return weight >= maxWeight;
+      });
+      return this.#take(last === -1 ? this.#items.length : last + 1);
+    });
+  }
+
+  #take(count: number): readonly Item[] {
+    const items = this.#items.splice(0, count);
+    for (const item of items) this.#weight -= this.#weightOf(item);
+    this.#onDequeued(this.#weight);
+    return items;
+  }
+
+  async *#read<Value>(take: () => Value): AsyncGenerator<Value> {
     try {
       for (;;) {
-        const item = this.#items.shift();
-        if (item !== undefined) {
-          this.#weight -= this.#weightOf(item);
-          this.#onDequeued(this.#weight);
-          yield item;
+        if (this.#items.length > 0) {
+          yield take();
         } else if (this.#end !== undefined) {
           if ("error" in this.#end) throw this.#end.error;
           return;

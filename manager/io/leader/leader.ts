@@ -351,7 +351,7 @@ export class Leader implements ManagerBackend {
     return formatUnlockKey(this.#options.random.bytes(unlockKeyBytes));
   }
 
-  logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord> {
+  logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<readonly LogRecord[]> {
     return this.relay.read(request, signal);
   }
 

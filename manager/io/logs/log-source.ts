@@ -131,10 +131,10 @@ export class LogReader {
     if (this.#remove(source)) this.#port.sessionOf(source.node)?.send({ logCancel: { id: source.id } });
   }
 
-  pushLine({ id: taskId, serviceId, nodeId }: LogTask, line: TimestampedLogLine): void {
-    this.records.push({ kind: "line", nodeId, serviceId, taskId, ...line });
+  pushLine({ id: taskId, serviceId, nodeId }: LogTask, { stream, timestamp, text }: TimestampedLogLine): void {
+    this.records.push({ kind: "line", nodeId, serviceId, taskId, stream, timestamp, text });
     // The text is copied about four times between the two sockets.
-    countStreamedBytes(recordOverheadBytes + 4 * line.text.length);
+    countStreamedBytes(recordOverheadBytes + 4 * text.length);
   }
 
   pauseIfFull(source: LogSource, call: { pause(): unknown; resume(): unknown }): void {

@@ -97,11 +97,11 @@ test("keeps streaming one node's lines while another node is slow", async () => 
   relay.publish(asId("w1"), call as unknown as Parameters<LogRelay["publish"]>[1], () => undefined);
   call.emit("data", { id: first, lines: [{ stream: 1, timestamp: "", text: Buffer.from("hello\n") }] });
   call.emit("end");
-  expect(await lines.next()).toMatchObject({ value: { kind: "line", taskId: "t-w1" } });
+  expect(await lines.next()).toMatchObject({ value: [{ kind: "line", taskId: "t-w1" }] });
   const next = lines.next();
   relay.onSessionClosed(asId("w2"));
   const message = expect.stringContaining("node shop is not available");
-  expect(await next).toEqual({ done: false, value: { kind: "error", message } });
+  expect(await next).toEqual({ done: false, value: [{ kind: "error", message }] });
   expect(await lines.next()).toEqual({ done: true, value: undefined });
 });
 
@@ -131,6 +131,9 @@ test("omits lines that are later than `until`, and then cancels the request to t
     text: Buffer.from("line\n"),
   }));
   call.emit("data", { id: "log1", lines });
-  expect(await records).toMatchObject([{ timestamp: toTimestamp("09.0") }, { timestamp: toTimestamp("10.5") }]);
+  expect((await records).flat()).toMatchObject([
+    { timestamp: toTimestamp("09.0") },
+    { timestamp: toTimestamp("10.5") },
+  ]);
   expect(sent.slice(1)).toEqual([{ logCancel: { id: "log1" } }]);
 });

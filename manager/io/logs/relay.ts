@@ -17,6 +17,9 @@ type PublishCall = grpc.ServerReadableStream<
 >;
 type PublishReply = grpc.sendUnaryData<Parameters<typeof dispatcher.publishLog.responseSerialize>[0]>;
 
+/** A batch is encoded in one iteration of the event loop. It has at most a few hundred lines. */
+const maxBatchBytes = 128 * 1024;
+
 /**
  * Relays task logs from nodes to clients. The leader requests a log over the worker's session, and the worker streams
  * it in a separate RPC.
@@ -34,7 +37,7 @@ export class LogRelay {
    * Streams the log lines of the requested tasks until all logs have ended. With `follow`, it also includes tasks that
    * start later.
    */
-  read(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord> {
+  read(request: LogsRequest, signal: AbortSignal): AsyncIterable<readonly LogRecord[]> {
     const reader = new LogReader(this.#port, this.#sources);
     const abort = (): void => reader.close(signal.reason);
     this.#readers.add(reader);
@@ -46,7 +49,7 @@ export class LogRelay {
     if (signal.aborted) abort();
     else if (request.follow) new LogFollower(reader, request, this.#port).start();
     else readLogsOnce(reader, request, this.#port);
-    return reader.records;
+    return reader.records.readBatches(maxBatchBytes);
   }
 
   /** Handles the RPC in which a worker streams the log of one task. */

@@ -95,7 +95,7 @@ export class TaskFollower {
         return;
       }
       const text = replayFilter === undefined ? line.text : replayFilter.filter(line);
-      if (text !== undefined) this.#deliver({ ...line, text });
+      if (text !== undefined) this.#deliver(text === line.text ? line : { ...line, text });
     };
     const onEnd = (end: LogStreamOutcome): void =>
       this.#handleStreamEnd(end, wasTerminal && this.#position === position);

@@ -3,9 +3,9 @@ import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
-import { docker, engine, lab, measureSeconds, removeAllServices } from "../../e2e/harness/cluster.ts";
+import { docker, engine, lab, measureSeconds } from "../../e2e/harness/cluster.ts";
 import type { Benchmark, Row } from "../run.ts";
-import { type Clients, findClients, measureCost, taskHost, waitForContainer } from "./stream-cost.ts";
+import { type Clients, findClients, measureCost, removeService, taskHost, waitForContainer } from "./stream-cost.ts";
 
 /*
  * Reads the log of a task on another node into a file. The reference is `docker logs` on that node's engine. Each
@@ -70,7 +70,7 @@ async function compareReaders(
     return rows;
   } finally {
     for (const file of [expected, output]) await rm(file, { force: true });
-    await removeAllServices();
+    await removeService(service);
   }
 }
 

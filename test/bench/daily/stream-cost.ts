@@ -1,5 +1,14 @@
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
-import { dockerCommand, engine, eventually, lab, leader, measureSeconds, root } from "../../e2e/harness/cluster.ts";
+import {
+  dockerCommand,
+  dockerTry,
+  engine,
+  eventually,
+  lab,
+  leader,
+  measureSeconds,
+  root,
+} from "../../e2e/harness/cluster.ts";
 import { cpuSeconds, residentMb } from "../process-cost.ts";
 
 /** The node that runs the tasks. The clients connect to the leader. */
@@ -41,6 +50,15 @@ export function waitForContainer(service: string): Promise<string> {
   return eventually(
     `the container of ${service}`,
     async () => (await engine(taskHost, "ps", "--quiet", "--filter", filter)) || undefined,
+  );
+}
+
+export async function removeService(service: string): Promise<void> {
+  await dockerTry("m1", "service", "rm", service);
+  const filter = `label=com.docker.swarm.service.name=${service}`;
+  await eventually(
+    `the removal of ${service}`,
+    async () => (await engine(taskHost, "ps", "-aq", "--filter", filter)) === "",
   );
 }
 

@@ -2,9 +2,17 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { run } from "../../../deploy/tools/command.ts";
-import { docker, lab, measureSeconds, removeAllServices } from "../../e2e/harness/cluster.ts";
+import { docker, lab, measureSeconds } from "../../e2e/harness/cluster.ts";
 import type { Benchmark, Row } from "../run.ts";
-import { type Clients, findClients, measureCost, type StreamCost, taskHost, waitForContainer } from "./stream-cost.ts";
+import {
+  type Clients,
+  findClients,
+  measureCost,
+  removeService,
+  type StreamCost,
+  taskHost,
+  waitForContainer,
+} from "./stream-cost.ts";
 
 /*
  * Copies 500 MB to and from a container on another node with `docker cp` and `docker exec`. The references are the
@@ -67,7 +75,7 @@ export const engineStreams: Benchmark = async (reportProgress) => {
     ];
   } finally {
     await rm(file, { force: true });
-    await removeAllServices();
+    await removeService(service);
   }
 };
 

@@ -283,7 +283,7 @@ export class DockerEngine implements Engine {
     return parseEvents(await this.#http.open({ path: "/events", query, signal, isLongLived: true }));
   }
 
-  async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
+  async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<readonly LogLine[]> {
     // Use the longer timeout for log requests instead of the `inspect` timeout, because this inspection is part of a
     // user's log request.
     const inspection = await ignoreError(
@@ -309,7 +309,7 @@ export class DockerEngine implements Engine {
     });
     const frames = new LogLineDecoder(tty);
     try {
-      for await (const chunk of response) yield* frames.push(chunk as Buffer);
+      for await (const chunk of response) yield frames.push(chunk as Buffer);
     } catch (error) {
       throw toUnavailableError(error);
     }

@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import type { EngineNetwork } from "../../../model/network/container-networking.ts";
@@ -228,17 +229,17 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       const id = await createAndStart(containerPlan);
       const abort = new AbortController();
       const request = { follow: true, stdout: true, stderr: true, tail: "all", since: "" };
-      const following = collect(fixture.engine.logs(id, request, abort.signal), 2);
+      const following = collectLines(fixture.engine.logs(id, request, abort.signal), 2);
       await fixture.printTwo(containerPlan.name);
       expect((await following).map(formatLine).sort()).toEqual(["stderr err\n", "stdout out\n"]);
       abort.abort();
       const once = { ...request, follow: false };
-      const errors = await collect(
+      const errors = await collectLines(
         fixture.engine.logs(id, { ...once, stdout: false }, AbortSignal.timeout(deadlineMs)),
       );
       expect(errors.map(formatLine)).toEqual(["stderr err\n"]);
       expect(errors[0]?.timestamp).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z$/);
-      const last = await collect(fixture.engine.logs(id, { ...once, tail: "1" }, AbortSignal.timeout(deadlineMs)));
+      const last = await collectLines(fixture.engine.logs(id, { ...once, tail: "1" }, AbortSignal.timeout(deadlineMs)));
       expect(last.length).toBe(1);
     });
 
@@ -274,7 +275,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       const failures = [
         fixture.engine.start("absent"),
         fixture.engine.connect("absent", { network: { ...fixture.network, name: "absent" }, address: "" }),
-        collect(
+        collectLines(
           fixture.engine.logs(
             "absent",
             { follow: false, stdout: true, stderr: true, tail: "", since: "" },
@@ -304,4 +305,11 @@ async function collect<Value>(values: AsyncIterable<Value>, max = Number.POSITIV
     if (all.length === max) break;
   }
   return all;
+}
+
+function collectLines(batches: AsyncIterable<readonly LogLine[]>, max?: number): Promise<LogLine[]> {
+  return collect(
+    Readable.from(batches).flatMap((lines: readonly LogLine[]) => lines),
+    max,
+  );
 }

@@ -419,7 +419,7 @@ export class MemoryEngine implements Engine {
     return feed;
   }
 
-  async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
+  async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<readonly LogLine[]> {
     this.#checkAvailable();
     const fake = this.#require(containerId);
     if (this.busy.has(fake.status.name)) throw new EngineError("away", "the engine did not respond");
@@ -430,10 +430,10 @@ export class MemoryEngine implements Engine {
     const after = request.follow && fake.status.state === "running" ? fake.logFeed.branch(signal) : [];
     const count = request.tail === "all" ? before.length : Number(request.tail);
     const since = parseSince(request.since);
-    yield* before
+    yield before
       .slice(Math.max(0, before.length - count))
       .filter((line) => parseTimestampNanos(line.timestamp) >= since);
-    for await (const line of after) if (isRequested(line)) yield line;
+    for await (const line of after) if (isRequested(line)) yield [line];
   }
 
   async imageVolumes(image: string): Promise<readonly string[]> {

@@ -166,7 +166,8 @@ async function readLog(engine: Engine, id: string): Promise<string> {
   const request = { follow: false, stdout: true, stderr: true, tail: "5", since: "" };
   const lines: Uint8Array[] = [];
   try {
-    for await (const line of engine.logs(id, request, AbortSignal.timeout(logTimeoutMs))) lines.push(line.text);
+    for await (const batch of engine.logs(id, request, AbortSignal.timeout(logTimeoutMs)))
+      lines.push(...batch.map(({ text }) => text));
   } catch {
     // Some log drivers do not support reading. The error message then contains only the exit code.
   }

@@ -91,10 +91,10 @@ export async function readHeader(path: string): Promise<ArchiveHeader> {
   return JSON.parse(frame.subarray(headerTimestamp.length).toString()) as ArchiveHeader; // This node wrote the JSON.
 }
 
-export async function* readLines(path: string, signal: AbortSignal): AsyncGenerator<LogLine> {
+export async function* readLines(path: string, signal: AbortSignal): AsyncGenerator<readonly LogLine[]> {
   // A failure of either stream also makes the loop below throw.
   const chunks = pipeline(createReadStream(path, { signal }), createGunzip(), () => undefined);
   const decoder = new LogLineDecoder(false);
   for await (const chunk of chunks)
-    yield* decoder.push(chunk as Buffer).filter(({ timestamp }) => timestamp !== headerTimestamp);
+    yield decoder.push(chunk as Buffer).filter(({ timestamp }) => timestamp !== headerTimestamp);
 }

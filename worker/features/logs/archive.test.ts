@@ -15,7 +15,8 @@ function setUp(lines: readonly string[]) {
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const warnings: string[] = [];
   async function* logs() {
-    for (const line of lines) yield { stream: "stderr", timestamp: "2026-01-02T03:04:05.0Z", text: Buffer.from(line) };
+    for (const line of lines)
+      yield [{ stream: "stderr", timestamp: "2026-01-02T03:04:05.0Z", text: Buffer.from(line) }];
   }
   const log = (_level, _message, { reason }) => warnings.push(reason);
   const spaceOf = async () => ({ used: 0, size: 2 ** 30, inodes: 0 });
@@ -38,7 +39,7 @@ test("keeps the last 10 MiB of a log across a restart, and deletes damaged files
   writeFileSync(`${directory}/t2.gz`, "damaged");
   const restarted = start();
   expect(await restarted.list(filter)).toMatchObject([{ ...task, isTruncated: true }]);
-  const lines = await Array.fromAsync((await restarted.open("t1"))(request, signal));
+  const lines = (await Array.fromAsync((await restarted.open("t1"))(request, signal))).flat();
   expect(Math.round(lines.length / 100)).toBe(10);
   expect(Buffer.from(lines.at(-1).text).toString().trim()).toBe("1499");
   expect(readdirSync(directory)).toEqual(["t1.gz"]);

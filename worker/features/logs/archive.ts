@@ -91,8 +91,10 @@ export class LogArchive {
       if (Number(request.tail) === 0) return;
       const since = parseSince(request.since);
       try {
-        for await (const line of readLines(path, signal))
-          if (request[line.stream] && (since === 0n || parseTimestampNanos(line.timestamp) >= since)) yield line;
+        for await (const lines of readLines(path, signal))
+          yield lines.filter(
+            (line) => request[line.stream] && (since === 0n || parseTimestampNanos(line.timestamp) >= since),
+          );
       } catch (error) {
         // An archive that was evicted after the lookup is empty, as it would be for a later request.
         if (!hasErrorCode(error, "ENOENT") || index.has(taskId)) throw error;
@@ -145,7 +147,8 @@ export class LogArchive {
     deadline.throwIfAborted();
     const request = { follow: false, stdout: true, stderr: true, tail: String(lines), since: "" };
     const end = new LogEnd(lines);
-    for await (const line of engine.logs(containerId, request, AbortSignal.any([signal, deadline]))) end.add(line);
+    for await (const batch of engine.logs(containerId, request, AbortSignal.any([signal, deadline])))
+      for (const line of batch) end.add(line);
     return end;
   }
 

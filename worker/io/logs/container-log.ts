@@ -31,13 +31,13 @@ async function* readLines(
   engine: Engine,
   container: string,
   { request, signal, findArchive }: ReadOptions,
-): AsyncGenerator<LogLine> {
+): AsyncGenerator<readonly LogLine[]> {
   for (let timeoutCount = 0; ; ) {
     let hasStarted = false;
     try {
-      for await (const line of engine.logs(container, request, signal)) {
+      for await (const lines of engine.logs(container, request, signal)) {
         hasStarted = true;
-        yield line;
+        yield lines;
       }
       return;
     } catch (error) {

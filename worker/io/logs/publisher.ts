@@ -20,6 +20,8 @@ const maxChunkBytes = 16 * 1024;
  * the message size for empty lines.
  */
 const lineOverheadBytes = 48;
+/** The engine writes each line separately, and a message costs far more than a line. */
+const flushDelayMs = 10;
 
 /**
  * Handles one LogRequest by making a PublishLog call. Lines are sent as fast as the manager accepts them. The returned
@@ -46,7 +48,7 @@ export async function publishLog(
     if (log === undefined) return writer.close();
     const search = { text: request.search ?? "", ignoresCase: request.ignoresCase ?? false };
     const open = search.text === "" ? log : filterLog(log, createTextMatcher(search));
-    for await (const line of splitLogLines(open(toLogRequest(request), stop))) await writer.write(line);
+    for await (const lines of splitLogLines(open(toLogRequest(request), stop))) await writer.write(lines);
     writer.close();
   } catch (error) {
     if (stop.aborted) call.cancel();
@@ -72,7 +74,7 @@ class ChunkWriter {
   #id: string | undefined;
   #lines: LogLine[] = [];
   #bytes = 0;
-  #scheduledFlush: NodeJS.Immediate | undefined;
+  #scheduledFlush: NodeJS.Timeout | undefined;
   #pendingWrite: Promise<unknown> | undefined;
 
   constructor(call: grpc.ClientWritableStream<skein.v1.LogChunk.$Properties>, id: string, signal: AbortSignal) {
@@ -81,11 +83,15 @@ class ChunkWriter {
     this.#signal = signal;
   }
 
-  async write(line: LogLine): Promise<void> {
-    this.#lines.push(line);
-    this.#bytes += line.text.length + lineOverheadBytes;
-    if (this.#bytes >= maxChunkBytes) this.#send();
-    else this.#scheduledFlush ??= setImmediate(() => this.#send());
+  async write(lines: readonly LogLine[]): Promise<void> {
+    for (const line of lines) {
+      this.#lines.push(line);
+      this.#bytes += line.text.length + lineOverheadBytes;
+      if (this.#bytes < maxChunkBytes) continue;
+      this.#send();
+      await this.#pendingWrite;
+    }
+    if (this.#lines.length > 0) this.#scheduledFlush ??= setTimeout(() => this.#send(), flushDelayMs);
     await this.#pendingWrite;
   }
 
@@ -95,7 +101,7 @@ class ChunkWriter {
   }
 
   #send(error = ""): void {
-    clearImmediate(this.#scheduledFlush);
+    clearTimeout(this.#scheduledFlush);
     this.#scheduledFlush = undefined;
     if (this.#signal.aborted || (this.#lines.length === 0 && error === "" && this.#id === undefined)) return;
     const lines = this.#lines.map(({ stream, timestamp, text }) => ({

@@ -5,11 +5,12 @@ import { filterLog, type LogOpener } from "./search.ts";
 /** All lines have the same timestamp. */
 async function search(parts: readonly string[], text: string, tail = "all"): Promise<readonly string[]> {
   const open: LogOpener = async function* () {
-    for (const part of parts) yield { stream: "stdout", timestamp: "2026-01-02T03:04:05.0Z", text: Buffer.from(part) };
+    for (const part of parts)
+      yield [{ stream: "stdout", timestamp: "2026-01-02T03:04:05.0Z", text: Buffer.from(part) }];
   };
   const request = { follow: false, stdout: true, stderr: true, tail, since: "" };
   const log = filterLog(open, createTextMatcher({ text, ignoresCase: false }))(request, new AbortController().signal);
-  return (await Array.fromAsync(log)).map((line) => Buffer.from(line.text).toString());
+  return (await Array.fromAsync(log)).flat().map((line) => Buffer.from(line.text).toString());
 }
 
 test("finds text that the engine has split between two parts of a long line", async () => {

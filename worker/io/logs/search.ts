@@ -1,9 +1,10 @@
 import { setImmediate } from "node:timers/promises";
+import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { formatSince, minNanos, parseTimestampNanos } from "../../../base/log-position.ts";
 import type { LogLine, LogRequest } from "../../engine/engine.ts";
 
-/** Reads one task's log, from its container or from an archive. */
-export type LogOpener = (request: LogRequest, signal: AbortSignal) => AsyncIterable<LogLine>;
+/** Reads one task's log in batches of lines, from its container or from an archive. */
+export type LogOpener = (request: LogRequest, signal: AbortSignal) => AsyncIterable<readonly LogLine[]>;
 type Matcher = (text: Uint8Array) => boolean;
 
 const lineFeed = 10;
@@ -34,17 +35,20 @@ export function filterLog(open: LogOpener, matches: Matcher): LogOpener {
     const count = Number(request.tail);
     const start = await findTailStart(scan(open({ ...request, tail: "all", follow: false }, signal), matches), count);
     if (start === undefined && !request.follow) return;
-    const lines = scan(open({ ...request, tail: "all", since: start?.since ?? request.since }, signal), matches);
-    let [skipCount, sentCount] = [start?.skipCount ?? 0, 0];
-    for await (const line of lines) {
-      if (sentCount === 0 && start !== undefined && line.timestamp <= start.timestamp) {
-        if (line.timestamp < start.timestamp) continue;
-        skipCount -= 1;
-        if (skipCount >= 0) continue;
-      }
-      yield line;
-      sentCount += 1;
-      if (sentCount === count && !request.follow) return;
+    const batches = scan(open({ ...request, tail: "all", since: start?.since ?? request.since }, signal), matches);
+    let [skipCount, hasStarted] = [start?.skipCount ?? 0, false];
+    let remainingCount = request.follow ? Number.POSITIVE_INFINITY : count;
+    const isInTail = ({ timestamp }: LogLine): boolean => {
+      if (hasStarted || start === undefined) return true;
+      if (timestamp === start.timestamp) skipCount -= 1;
+      hasStarted = timestamp === start.timestamp ? skipCount < 0 : timestamp > start.timestamp;
+      return hasStarted;
+    };
+    for await (const batch of batches) {
+      const lines = batch.filter(isInTail).slice(0, remainingCount);
+      yield lines;
+      remainingCount -= lines.length;
+      if (remainingCount === 0) return;
     }
   };
 }
@@ -56,16 +60,18 @@ interface LinePosition {
 }
 
 async function findTailStart(
-  lines: AsyncIterable<LogLine>,
+  batches: AsyncIterable<readonly LogLine[]>,
   count: number,
 ): Promise<(LinePosition & { readonly since: string }) | undefined> {
   const ring: LinePosition[] = [];
   let [total, skipCount, previous] = [0, 0, ""];
-  for await (const { timestamp } of lines) {
-    skipCount = timestamp === previous ? skipCount + 1 : 0;
-    previous = timestamp;
-    ring[total % count] = { timestamp, skipCount };
-    total += 1;
+  for await (const lines of batches) {
+    for (const { timestamp } of lines) {
+      skipCount = timestamp === previous ? skipCount + 1 : 0;
+      previous = timestamp;
+      ring[total % count] = { timestamp, skipCount };
+      total += 1;
+    }
   }
   const first = ring[total > count ? total % count : 0];
   // The first line may not have the earliest time, because stdout and stderr can be slightly out of order.
@@ -74,19 +80,24 @@ async function findTailStart(
 }
 
 /** Yields the matching lines. The engine splits lines at 16 KiB, so their parts are joined before they are searched. */
-async function* scan(lines: AsyncIterable<LogLine>, matches: Matcher): AsyncGenerator<LogLine> {
+async function* scan(batches: AsyncIterable<readonly LogLine[]>, matches: Matcher): AsyncGenerator<readonly LogLine[]> {
   const incompleteLines = new Map<LogLine["stream"], LogLine>();
   let scannedBytes = 0;
-  for await (const part of lines) {
-    const start = incompleteLines.get(part.stream);
-    if (start !== undefined) incompleteLines.delete(part.stream);
-    const line = start === undefined ? part : { ...start, text: Buffer.concat([start.text, part.text]) };
-    if (line.text.at(-1) !== lineFeed && line.text.length < maxLineBytes) incompleteLines.set(line.stream, line);
-    else if (matches(line.text)) yield line;
-    scannedBytes += part.text.length + lineOverheadBytes;
+  for await (const parts of batches) {
+    const found: LogLine[] = [];
+    for (const part of parts) {
+      const start = incompleteLines.get(part.stream);
+      if (start !== undefined) incompleteLines.delete(part.stream);
+      const line = start === undefined ? part : { ...start, text: Buffer.concat([start.text, part.text]) };
+      if (line.text.at(-1) !== lineFeed && line.text.length < maxLineBytes) incompleteLines.set(line.stream, line);
+      else if (matches(line.text)) found.push(line);
+      scannedBytes += part.text.length + lineOverheadBytes;
+    }
+    if (found.length > 0) yield found;
     if (scannedBytes < bytesPerTurn) continue;
+    countStreamedBytes(2 * scannedBytes); // The buffers of the lines that do not match must be freed too.
     scannedBytes = 0;
     await awaitTurn();
   }
-  yield* [...incompleteLines.values()].filter(({ text }) => matches(text));
+  yield [...incompleteLines.values()].filter(({ text }) => matches(text));
 }

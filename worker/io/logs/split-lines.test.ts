@@ -6,7 +6,8 @@ import type { LogLine } from "../../engine/engine.ts";
 import { splitLogLines } from "./split-lines.ts";
 
 const line = (text: Uint8Array, stream: LogLine["stream"] = "stdout"): LogLine => ({ stream, timestamp: "", text });
-const split = (...lines: LogLine[]): Promise<LogLine[]> => Array.fromAsync(splitLogLines(Readable.from(lines)));
+const split = async (...lines: LogLine[]): Promise<LogLine[]> =>
+  (await Array.fromAsync(splitLogLines(Readable.from(lines.map((one) => [one]))))).flat();
 const toBytes = (lines: readonly LogLine[], stream: string): Buffer =>
   Buffer.concat(lines.filter((one) => one.stream === stream).map(({ text }) => text));
 

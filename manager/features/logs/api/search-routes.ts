@@ -136,10 +136,10 @@ function ignoreNotFound<Row>(find: () => Row): Row | undefined {
 /** Sends the warnings first, and adds the task's name to each line, because clients cannot look up a removed task. */
 async function* annotate(
   manager: ManagerBackend,
-  records: AsyncIterable<LogRecord>,
+  batches: AsyncIterable<readonly LogRecord[]>,
   { logs, warnings }: Archives,
-): AsyncGenerator<LogRecord> {
-  for (const message of warnings) yield { kind: "warning", ...emptyLogOrigin, at: manager.now(), message };
+): AsyncGenerator<readonly LogRecord[]> {
+  yield warnings.map((message) => ({ kind: "warning", ...emptyLogOrigin, at: manager.now(), message }));
   const names = new Map<TaskId, string>(logs.map(({ taskId, name }) => [taskId, name]));
   const getName = (id: TaskId): string => {
     const task = manager.view().task(id);
@@ -147,8 +147,11 @@ async function* annotate(
     names.set(id, name);
     return name;
   };
-  for await (const record of records) {
+  const addName = (record: LogRecord): LogRecord => {
     if (record.kind === "removed") names.delete(record.taskId);
-    yield record.kind === "line" ? { ...record, name: names.get(record.taskId) ?? getName(record.taskId) } : record;
-  }
+    if (record.kind !== "line") return record;
+    const { kind, nodeId, serviceId, taskId, stream, timestamp, text } = record;
+    return { kind, nodeId, serviceId, taskId, stream, timestamp, text, name: names.get(taskId) ?? getName(taskId) };
+  };
+  for await (const records of batches) yield records.map(addName);
 }

@@ -42,9 +42,11 @@ export async function readTaskOutput(
 async function readLog(port: TaskOutputPort, { id }: Task, signal: AbortSignal): Promise<string> {
   const range = { follow: false, stdout: true, stderr: true, tail: String(failureLogLines), since: "" };
   const parts: Uint8Array[] = [];
-  for await (const record of port.logs({ target: { kind: "task", id }, ...range }, signal)) {
-    if (record.kind === "error") throw new Error(record.message);
-    if (record.kind === "line" && parts.length < 4 * failureLogLines) parts.push(record.text);
+  for await (const records of port.logs({ target: { kind: "task", id }, ...range }, signal)) {
+    for (const record of records) {
+      if (record.kind === "error") throw new Error(record.message);
+      if (record.kind === "line" && parts.length < 4 * failureLogLines) parts.push(record.text);
+    }
   }
   return Buffer.concat(parts).toString().trimEnd();
 }
