@@ -30,7 +30,7 @@ export interface ArchivedLog {
   readonly stack: string;
   /** Set if the stack was a preview. The log ends with that preview. */
   readonly previewId?: string;
-  /** The timestamps of the first and the last line, in RFC 3339. */
+  /** The timestamps of the first and the last line, in RFC 3339. While the container exists, "" and the current time. */
   readonly from: string;
   readonly to: string;
   /** Set if the log reached the size limit of an archive, so that the lines before `from` were not saved. */

@@ -22,8 +22,8 @@ const archivedLog = objectSchema<Omit<ArchivedLog, "taskId" | "serviceId"> & Rec
 );
 
 export function parseArchivedLogs(json: unknown): readonly ArchivedLog[] {
-  // The cast only marks two of the strings as IDs.
-  return readDocument(list(archivedLog, logArchiveLimits.filesMax), json ?? []) as readonly ArchivedLog[];
+  // The list also has the node's containers. The cast only marks two of the strings as IDs.
+  return readDocument(list(archivedLog, 2 * logArchiveLimits.filesMax), json ?? []) as readonly ArchivedLog[];
 }
 
 const daemonLog = objectSchema<DaemonLogReply>(

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
@@ -100,6 +100,24 @@ test("names a one-off task when its stack stops and in its saved log, and report
     stdout: expect.stringMatching(/^tool_box\.run\./),
     stderr: expect.stringContaining("only the end of the log of tool_box.run"),
   });
+});
+
+test("`--all` finds the log of a removed stack whose container is still stopping", async () => {
+  await create("slow_app", "worker");
+  print(worker, "slow_app", ["last words", 1]);
+  const stopped = Promise.withResolvers<void>();
+  const signal = worker.engine.signal.bind(worker.engine);
+  const spy = vi
+    .spyOn(worker.engine, "signal")
+    .mockImplementation((...args) => stopped.promise.then(() => signal(...args)));
+  onTestFinished(() => {
+    stopped.resolve();
+    spy.mockRestore();
+  });
+  await readLines("service rm slow_app");
+  await until("the attempt to stop the container", async () => spy.mock.calls.length > 0);
+  expect(await readLines("stack logs --all --raw slow")).toEqual(["last words"]);
+  expect(await readLines("service logs --all --raw slow_app")).toEqual(["last words"]);
 });
 
 test("`stack logs --follow` includes a service that is added later", async () => {

@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { getErrorMessage } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { logArchiveLimits } from "../../../model/logs/archive.ts";
+import { logArchiveLimits, matchesArchiveFilter } from "../../../model/logs/archive.ts";
 import type { DaemonLogReply, DaemonLogRequest } from "../../../model/logs/daemon-log.ts";
 import { daemonLogQuery, healthOutputQuery, logArchiveQuery } from "../../../model/parse/node-queries.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
@@ -40,7 +40,15 @@ export function createLogsFeature(host: FeatureHost, options: LogsOptions): Work
   };
   return {
     topics: {
-      ...logArchiveQuery.handle((filter) => archive.list(filter)),
+      ...logArchiveQuery.handle(async (filter) => {
+        // The leader deletes a removed service's tasks at once, but their logs are archived only after they have stopped.
+        const unarchived = [...host.listTasks()]
+          .filter((record) => findLoggedContainer(record) !== undefined)
+          .map((record) => ({ ...describeTask(record), from: "", to: new Date(clock.now()).toISOString() }))
+          .filter((task) => matchesArchiveFilter(task, filter));
+        const logs = [...unarchived, ...(await archive.list(filter))];
+        return [...new Map(logs.map((task) => [task.taskId, task])).values()];
+      }),
       ...healthOutputQuery.handle(async (taskId) => {
         const containerId = [...host.listTasks()].find(({ id }) => id === taskId)?.containerId;
         const container = containerId === undefined ? undefined : await engine.inspect(containerId);
@@ -53,14 +61,18 @@ export function createLogsFeature(host: FeatureHost, options: LogsOptions): Work
     },
     onSynced: prune,
     async beforeRemove(record) {
-      const { container } = record.context;
-      if (container !== undefined && container.state !== "created")
-        await archive.add(describeTask(record), container.id);
+      const containerId = findLoggedContainer(record);
+      if (containerId !== undefined) await archive.add(describeTask(record), containerId);
     },
     findLog: (task) => archive.open(task),
     stop: () => pruning,
     afterLeave: () => rm(directory, { recursive: true, force: true }),
   };
+}
+
+/** Returns the ID of the task's container, if the container has started and has a log. */
+function findLoggedContainer({ context: { item, container } }: TaskRecord): string | undefined {
+  return container?.state === "created" || item?.spec.LogDriver?.Name === "none" ? undefined : container?.id;
 }
 
 /**
