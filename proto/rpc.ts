@@ -58,6 +58,7 @@ export const managers = {
   ping: rpc("unary", "/skein.v1.Managers/Ping", v1.PingRequest, v1.PingResponse),
   forward: rpc("serverStream", "/skein.v1.Managers/Forward", v1.ForwardRequest, v1.ForwardResponse),
   readPoint: rpc("unary", "/skein.v1.Managers/ReadPoint", v1.ReadPointRequest, v1.ReadPointResponse),
+  readPoints: rpc("duplex", "/skein.v1.Managers/ReadPoints", v1.ReadPointRequest, v1.ReadPointResponse),
 } as const;
 
 export const dispatcher = {

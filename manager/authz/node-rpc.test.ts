@@ -38,6 +38,7 @@ const expectedRules: Readonly<Record<string, CallerRule>> = {
   "/skein.v1.Managers/CompareGenerations": "rival",
   "/skein.v1.Managers/Forward": "manager",
   "/skein.v1.Managers/ReadPoint": "manager",
+  "/skein.v1.Managers/ReadPoints": "manager",
   "/skein.v1.Dispatcher/Session": "node",
   "/skein.v1.Dispatcher/PublishLog": "node",
   "/skein.v1.Dispatcher/Attach": "node",

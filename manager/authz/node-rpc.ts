@@ -28,6 +28,7 @@ export const allowedCallers: Readonly<Record<string, CallerRule>> = {
   [managers.compareGenerations.path]: "rival", // The handler ignores the claim of a removed or demoted manager.
   [managers.forward.path]: "manager",
   [managers.readPoint.path]: "manager",
+  [managers.readPoints.path]: "manager",
   [dispatcher.session.path]: "node",
   [dispatcher.publishLog.path]: "node",
   [dispatcher.attach.path]: "node",

@@ -5,14 +5,14 @@ import type { NodeId } from "../../../base/id.ts";
 import { ChannelStream, sendChannelHeader } from "../../../base/io/channel-stream.ts";
 import type { ChannelHeader, ChannelRequest } from "../../../model/node/channel.ts";
 import type { skein } from "../../../proto/gen/skein.js";
-import { managers } from "../../../proto/rpc.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { ForwardedRequest, ForwardedResponse } from "../../api/backend.ts";
 import { isRead } from "../../api/forwarding/idempotency.ts";
-import { callWithClient, createClient } from "../rpc/calls.ts";
+import { createClient } from "../rpc/calls.ts";
 import { connectChannelSocket } from "../rpc/channel-socket.ts";
 import type { Trust } from "../rpc/trust.ts";
 import { type ForwardResult, forwardOnce } from "./forward.ts";
+import { ReadIndexStream } from "./read-indexes.ts";
 import type { StatusChanges } from "./status-changes.ts";
 
 interface RequestForwarderOptions {
@@ -45,9 +45,11 @@ export class RequestForwarder {
   #client:
     | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
     | undefined;
+  readonly #readIndexes: ReadIndexStream;
 
   constructor(options: RequestForwarderOptions) {
     this.#options = options;
+    this.#readIndexes = new ReadIndexStream(options.stopped);
   }
 
   /** Requests the read index from the leader. Returns undefined if the request fails. */
@@ -56,10 +58,9 @@ export class RequestForwarder {
     const { id: raftId, term } = this.#options.raft.status();
     if (address === undefined) return undefined;
     try {
-      return await this.#runWhileLeader(address, 0, (deposed) => {
-        const signal = AbortSignal.any([deposed, this.#options.stopped]);
-        return callWithClient(this.#getClient(address), managers.readPoint, { raftId, term }, { signal });
-      });
+      return await this.#runWhileLeader(address, 0, (deposed) =>
+        this.#readIndexes.request(this.#getClient(address), { raftId, term }, deposed),
+      );
     } catch {
       // Ignore the error, so that the reads are forwarded to the leader instead. If the error persists, the forwarded
       // request reports it to the client.
@@ -158,6 +159,7 @@ export class RequestForwarder {
     const channel = this.#options.trust.channel();
     if (this.#client?.address === address && this.#client.channel === channel) return this.#client.client;
     // In-flight calls continue. New calls use the new certificate.
+    this.#readIndexes.close();
     this.#client?.client.close();
     this.#client = { address, channel, client: createClient(address, channel) };
     return this.#client.client;

@@ -14,6 +14,7 @@ import { issueCertificate } from "../certificates/authority.ts";
 import { PreviousKeyHandler } from "../certificates/previous-unlock-key.ts";
 import type { SessionCall } from "../dispatcher/session.ts";
 import { serveForward } from "../forwarding/forward.ts";
+import { type ReadIndexCall, serveReadIndexes } from "../forwarding/read-indexes.ts";
 import type { Leader } from "../leader/leader.ts";
 import type { Manager } from "../manager.ts";
 import type { GenerationClaim } from "../membership/generation-guard.ts";
@@ -70,6 +71,7 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
       });
     },
     readPoint: unary((request: ReadPointRequest, _call, signal) => manager().readPoint(request, signal)),
+    readPoints: (call: ReadIndexCall) => serveReadIndexes(call, manager),
   });
   const publishLog: PublishHandler = (call, reply) => {
     try {
