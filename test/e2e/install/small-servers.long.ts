@@ -2,7 +2,17 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { countOomKills, readUsedMb } from "../../../deploy/lab/memory-limit.ts";
 import { run } from "../../../deploy/tools/command.ts";
-import { docker, eventually, lab, leader, managerNames, root, splitLines } from "../harness/cluster.ts";
+import {
+  docker,
+  dockerCommand,
+  environment,
+  eventually,
+  lab,
+  leader,
+  managerNames,
+  root,
+  splitLines,
+} from "../harness/cluster.ts";
 import {
   addBackupTarget,
   deployFeatureStack,
@@ -13,7 +23,8 @@ import {
 
 /*
  * Runs the smallest supported cluster for MINUTES: three managers, each limited to 1 GB together with its engine, proxy
- * and containers. Each round pushes and deploys an image, makes a backup, and waits for a new standby copy.
+ * and containers. Each round pushes and deploys an image, makes a backup, and waits for a new standby copy. At the
+ * same time, it follows a busy log, and copies 500 MB to and from a container on another node.
  */
 
 const minutes = Number(process.env["MINUTES"] ?? 30);
@@ -21,6 +32,8 @@ const services = 30;
 const memoryMb = 1_024;
 /** The limit covers neither the kernel and the system's services, nor the program files that all lab hosts share. */
 const reservedMb = 400;
+const copiedBytes = 500_000_000;
+const followedLines = 100_000;
 
 beforeAll(async () => {
   await run(["sh", `${root}/deploy/run`, "build"]);
@@ -37,6 +50,29 @@ async function readIdentities(): Promise<object> {
   const term = /^skein_manager_raft_last_term (\d+)$/m.exec(metrics.stdout)?.[1];
   expect(term).toBeDefined();
   return { term, leader: await leader(), pids: (await lab.status()).map(({ skein }) => skein?.pid) };
+}
+
+/** Starts a task on m3 that logs up to 5,000 lines per second. */
+async function startBusyService(): Promise<void> {
+  const script = `while :; do yes ${"x".repeat(99)} | head -n 500; usleep 100000; done`;
+  const options = "--no-resolve-image --name busy --constraint node.hostname==m3".split(" ");
+  await docker("m1", "service", "create", ...options, "busybox", "sh", "-c", script);
+}
+
+/** Returns the number that the shell script prints. In the script, "$0" is the docker CLI. */
+async function countOutput(host: string, script: string): Promise<number> {
+  const env = environment(lab.host(host).skeinSocket);
+  return Number((await run(["sh", "-c", script, dockerCommand()], { env })).stdout);
+}
+
+async function runStreams(round: number): Promise<void> {
+  const host = round % 2 === 0 ? "m1" : "m2";
+  const upload = `head -c ${copiedBytes} /dev/zero | "$0" exec -i busy.1 dd of=/data bs=64k`;
+  const counts = await Promise.all([
+    countOutput(host, `${upload} && "$0" cp busy.1:/data - | tar -xO | wc -c`),
+    countOutput(host, `"$0" service logs --follow --tail 0 busy | head -n ${followedLines} | wc -l`),
+  ]);
+  expect(counts).toEqual([copiedBytes, followedLines]);
 }
 
 async function runRound(round: number): Promise<void> {
@@ -62,9 +98,10 @@ test("three managers with 1 GB each run 30 services and all features", {
   }, 200);
   onTestFinished(() => clearInterval(sampler));
   await addBackupTarget();
+  await startBusyService();
   const end = performance.now() + minutes * 60_000;
   for (let round = 0; performance.now() < end; round += 1) {
-    await runRound(round);
+    await Promise.all([runRound(round), runStreams(round)]);
     const usage = hosts.map((host, index) => `${readUsedMb(host).toFixed(0)} MB (peak ${peaksMb[index]?.toFixed(0)})`);
     console.log(`round ${round}: ${usage.join(", ")}`);
     expect(hosts.map(countOomKills)).toEqual([0, 0, 0]);
