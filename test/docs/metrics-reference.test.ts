@@ -1,11 +1,47 @@
 import { readFileSync } from "node:fs";
+import { Registry } from "prom-client";
 import { expect, onTestFinished, test } from "vitest";
 import { asId } from "../../base/id.ts";
+import { createClusterGauges, createNodeGauges } from "../../manager/api/metrics/gauges.ts";
+import { getMetricType } from "../../manager/api/metrics/text-format.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
+import { metricGroups as backups } from "../../manager/features/backups/api/metrics.ts";
+import { metricGroups as checks } from "../../manager/features/checks/api/metrics.ts";
+import { metricGroups as ingress } from "../../manager/features/ingress/api/metrics.ts";
+import { metricGroups as monitoring } from "../../manager/features/monitoring/api/metrics.ts";
+import { metricGroups as standby } from "../../manager/features/standby/api/metrics.ts";
 import type { BackupTarget } from "../../model/backup/target.ts";
 import { sampleTask } from "../../scheduler/test/sample.ts";
 import { root } from "./code-blocks.ts";
+
+const path = `${root}/docs/reference/metrics.md`;
+
+const formatRow = (name: string, type: string, labelNames: readonly string[], help: string): string =>
+  `| \`${name}\` | ${type} | ${labelNames.map((label) => `\`${label}\``).join(", ")} | ${help}. |\n`;
+
+const gaugeTables = Object.entries({ node: createNodeGauges, cluster: createClusterGauges }).map(([key, create]) => [
+  key,
+  Object.values(create(new Registry())).map(({ name, labelNames, help }) => formatRow(name, "gauge", labelNames, help)),
+]);
+const featureTables = Object.entries({ backups, checks, ingress, monitoring, standby }).map(([key, groups]) => [
+  key,
+  groups.flatMap(({ prefix, labelNames, families }) =>
+    families.map(([suffix, help]) => formatRow(`${prefix}_${suffix}`, getMetricType(suffix), labelNames, help)),
+  ),
+]);
+/** The rows that follow each `<!-- table: KEY -->` marker of the page. */
+const tables: Record<string, readonly string[]> = Object.fromEntries([...gaugeTables, ...featureTables]);
+
+const header = "| Metric | Type | Labels | Description |\n| --- | --- | --- | --- |\n";
+const page = readFileSync(path, "utf8").replace(
+  /^(<!-- table: (\S+) -->\n\n)(?:\|.*\n)*/gm,
+  (_, marker, key) => marker + header + tables[key]?.join(""),
+);
+
+test("the tables of the metrics reference match the declarations (regenerate them with `vitest --update`)", async () => {
+  await expect(page).toMatchFileSnapshot(path);
+});
 
 test("the metrics reference lists exactly the exported metrics, each with its type", async () => {
   const endpoint = await FakeEndpoint.start();
@@ -46,7 +82,6 @@ test("the metrics reference lists exactly the exported metrics, each with its ty
   });
   const { text } = await endpoint.get("/skein/v1/metrics?usage=1");
   const exported = [...text.matchAll(/^# TYPE (\w+ \w+)$/gm)].map(([, nameAndType]) => nameAndType);
-  const page = readFileSync(`${root}/docs/reference/metrics.md`, "utf8");
   const documented = [...page.matchAll(/^\| (`[\w`, ]+)\| (\w+)/gm)].flatMap(([, names = "", type]) =>
     (names.match(/\w+/g) ?? []).map((name) => `${name} ${type}`),
   );

@@ -1,4 +1,4 @@
-import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
+import { collectDefaultMetrics, type Gauge, Registry } from "prom-client";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
@@ -17,6 +17,7 @@ import type { ManagerBackend, NodeBackend } from "../backend.ts";
 import { parseLenientBoolean } from "../http/query.ts";
 import { countRunning } from "../overview/task-problem.ts";
 import { listVisibleServices } from "../rows.ts";
+import { createClusterGauges, createNodeGauges } from "./gauges.ts";
 import { listMonitoredServices } from "./services.ts";
 
 const hourMs = 3_600_000;
@@ -28,60 +29,7 @@ const hourMs = 3_600_000;
 export class Metrics {
   readonly #registry = new Registry();
   readonly #node: NodeBackend;
-  readonly #gauges = {
-    build: this.#gauge("skein_build_info", "Version of skeind", ["version"]),
-    node: this.#gauge("swarm_node_info", "IDs of this node and its swarm", ["node_id", "swarm_id"]),
-    isManager: this.#gauge("swarm_node_manager", "Whether this node is a manager"),
-    isLocked: this.#gauge("skein_node_locked", "Whether this manager is locked and waiting for docker swarm unlock"),
-    isLeader: this.#gauge("swarm_manager_leader", "Whether this node is the leader"),
-    nodes: this.#gauge("swarm_manager_nodes", "Number of nodes by state", ["state"]),
-    tasks: this.#gauge("swarm_manager_tasks_total", "Number of tasks by state", ["state"]),
-    services: this.#gauge("swarm_manager_services_total", "Number of services"),
-    networks: this.#gauge("swarm_manager_networks_total", "Number of networks"),
-    secrets: this.#gauge("swarm_manager_secrets_total", "Number of secrets"),
-    configs: this.#gauge("swarm_manager_configs_total", "Number of configs"),
-    reachable: this.#gauge("skein_manager_reachable", "Whether a manager counts towards quorum", ["node"]),
-    diskFull: this.#gauge("skein_node_disk_full", "Set to 1 for each directory that is out of disk space or inodes", [
-      "node",
-      "directory",
-    ]),
-    condition: this.#gauge("skein_node_condition", "Set to 1 for each condition of a node", ["node", "condition"]),
-    logFull: this.#gauge("skein_manager_disk_full", "Whether this manager has no space for the Raft log"),
-    logTerm: this.#gauge("skein_manager_raft_last_term", "Term of the last entry in this manager's Raft log"),
-    logIndex: this.#gauge("skein_manager_raft_last_index", "Index of the last entry in this manager's Raft log"),
-    running: this.#gauge("skein_service_tasks_running", "Number of running tasks per service, excluding jobs", [
-      "service",
-    ]),
-    desired: this.#gauge("skein_service_tasks_desired", "Desired number of tasks per service, excluding jobs", [
-      "service",
-    ]),
-    update: this.#gauge("skein_service_update_state", "State of the service's last update, in the state label", [
-      "service",
-      "state",
-    ]),
-    updateFailed: this.#gauge("skein_service_update_failed", "Whether a failure has paused the last update", [
-      "service",
-    ]),
-    rolledBack: this.#gauge(
-      "skein_service_automatic_rollback_timestamp_seconds",
-      "Unix time at which the last update failed and was rolled back",
-      ["service"],
-    ),
-    outOfMemory: this.#gauge(
-      "skein_service_oom_exit_timestamp_seconds",
-      "Unix time at which a task last exited because it was out of memory",
-      ["service"],
-    ),
-    stackFailure: this.#gauge(
-      "skein_stack_last_failure_timestamp_seconds",
-      "Unix time at which a deploy or rollback of the stack last failed",
-      ["stack"],
-    ),
-    run: this.#gauge("skein_job_last_run", "Outcome of a scheduled job's last run, in the outcome label", [
-      "service",
-      "outcome",
-    ]),
-  } as const;
+  readonly #gauges = { ...createNodeGauges(this.#registry), ...createClusterGauges(this.#registry) };
 
   constructor(node: NodeBackend, version: string) {
     this.#node = node;
@@ -178,10 +126,6 @@ export class Metrics {
     const taskCounts = countRunning(view, service, tasks);
     running.set(name, taskCounts.running);
     desired.set(name, isStopped(service.spec) ? 0 : taskCounts.desired);
-  }
-
-  #gauge<Label extends string>(name: string, help: string, labelNames: readonly Label[] = []): Gauge<Label> {
-    return new Gauge({ name, help, labelNames: [...labelNames], registers: [this.#registry] });
   }
 }
 

@@ -1,27 +1,37 @@
 import { type BackupSchedule, getOldestReplicaTime, getScheduleId } from "../../../../model/backup/run.ts";
 import type { ReadBackend } from "../../../api/backend.ts";
 import { listMonitoredServices } from "../../../api/metrics/services.ts";
-import { formatLabel, type MetricFamily, renderFamilies } from "../../../api/metrics/text-format.ts";
+import { type MetricGroup, renderGroup } from "../../../api/metrics/text-format.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../problems.ts";
 
 const hasFailed = ({ slots }: BackupSchedule, kind: "backup" | "verify"): number =>
   Number(Object.values(slots).some(({ failures }) => failures?.[kind] !== undefined));
 
-const families: readonly MetricFamily<BackupSchedule & { readonly isOverdue: boolean }>[] = [
-  [
-    "last_success_timestamp_seconds",
-    "Unix time of the last good backup, or 0 if there is none",
-    (schedule) => (getOldestReplicaTime(schedule, "lastGoodAt") ?? 0) / 1_000,
+const backups: MetricGroup<BackupSchedule & { readonly isOverdue: boolean }, "service" | "target"> = {
+  prefix: "skein_backup",
+  labelNames: ["service", "target"],
+  families: [
+    [
+      "last_success_timestamp_seconds",
+      "Unix time at which the last good backup started, or 0 if there is none",
+      (schedule) => (getOldestReplicaTime(schedule, "lastGoodAt") ?? 0) / 1_000,
+    ],
+    [
+      "overdue",
+      "Whether the last good backup is too old for its schedule or its max-age",
+      ({ isOverdue }) => Number(isOverdue),
+    ],
+    ["failed", "Whether the most recent backup failed", (schedule) => hasFailed(schedule, "backup")],
+    [
+      "last_verified_timestamp_seconds",
+      "Unix time of the last successful verification, or 0 if there is none",
+      (schedule) => (getOldestReplicaTime(schedule, "lastVerifiedAt") ?? 0) / 1_000,
+    ],
+    ["verify_failed", "Whether the most recent verification failed", (schedule) => hasFailed(schedule, "verify")],
   ],
-  ["overdue", "Whether the last good backup is too old for its schedule", ({ isOverdue }) => Number(isOverdue)],
-  ["failed", "Whether the most recent backup failed", (schedule) => hasFailed(schedule, "backup")],
-  [
-    "last_verified_timestamp_seconds",
-    "Unix time of the last successful verification, or 0 if there is none",
-    (schedule) => (getOldestReplicaTime(schedule, "lastVerifiedAt") ?? 0) / 1_000,
-  ],
-  ["verify_failed", "Whether the most recent verification failed", (schedule) => hasFailed(schedule, "verify")],
-];
+};
+
+export const metricGroups = [backups];
 
 /** Renders the backup metrics. The `service` label is empty for backups of the cluster state. */
 export function renderMetrics(manager: ReadBackend): string {
@@ -47,8 +57,7 @@ export function renderMetrics(manager: ReadBackend): string {
     const schedule = view.backupSchedule(id);
     if (schedule === undefined) return [];
     const isOverdue = findProblems().some((problem) => problem.id.startsWith("backup-age/"));
-    const labels = `${formatLabel("service", name)},${formatLabel("target", schedule.target)}`;
-    return [{ ...schedule, isOverdue, labels }];
+    return [{ ...schedule, isOverdue, labels: { service: name, target: schedule.target } }];
   });
-  return renderFamilies("skein_backup", families, samples);
+  return renderGroup(backups, samples);
 }
