@@ -57,7 +57,7 @@ export const composeFiles: Readonly<Record<string, string>> = {
 
 export const recipes: readonly Recipe[] = [
   {
-    matches: /^(skein|docker) (service (?!create)|exec ).* (web|NAME)\b/,
+    matches: /^(skein|docker) (service (?!create)|exec |logs ).* (web|NAME)\b/,
     before: [`${createService} --name web ${idleContainer}`, waitUntilRunning("web")],
     replace: [[/ NAME\b/, " web"]],
   },
@@ -66,7 +66,7 @@ export const recipes: readonly Recipe[] = [
     before: [1, 2, 3].map((number) => `skein service update --detach --no-resolve-image --env-add N=${number} web`),
   },
 
-  { matches: /service logs .*(--follow|-f) /, replace: [[/^.* service logs .*(--follow|-f) .*/, "follow $&"]] },
+  { matches: / logs .*(--follow|-f) /, replace: [[/^.* logs .*(--follow|-f) .*/, "follow $&"]] },
   {
     matches: /^skein service update --force migrate/,
     before: [`docker service create --detach --no-resolve-image --name migrate --mode replicated-job ${idleContainer}`],
