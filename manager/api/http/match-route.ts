@@ -1,3 +1,5 @@
+import { assert } from "../../../base/assert.ts";
+
 interface Pattern {
   readonly method: string;
   /** A pattern such as "/services/:id/logs". A trailing "*" matches the rest of the path. */
@@ -15,17 +17,14 @@ interface RouteMatch<Route> {
  */
 export type RouteMatcher<Route> = (method: string, path: string) => RouteMatch<Route> | undefined;
 
-/** Precompiles the routes, because the matcher runs for every request. */
+/** Groups the routes by method and first segment, because the matcher runs several times for every request. */
 export function createMatcher<Route extends Pattern>(routes: readonly Route[]): RouteMatcher<Route> {
-  const routesByMethod = new Map<string, { readonly route: Route; readonly patternSegments: readonly string[] }[]>();
-  for (const route of routes) {
-    const methodRoutes = routesByMethod.get(route.method) ?? [];
-    methodRoutes.push({ route, patternSegments: route.path.split("/") });
-    routesByMethod.set(route.method, methodRoutes);
-  }
+  const patterns = routes.map((route) => ({ route, patternSegments: route.path.split("/") }));
+  for (const { route } of patterns) assert(/^\/[^:*]/.test(route.path), "a route's path starts with a literal segment");
+  const groups = Map.groupBy(patterns, ({ route, patternSegments }) => `${route.method} ${patternSegments[1]}`);
   return (method, path) => {
     const segments = path.split("/");
-    for (const { route, patternSegments } of routesByMethod.get(method) ?? []) {
+    for (const { route, patternSegments } of groups.get(`${method} ${segments[1]}`) ?? []) {
       if (matchesPattern(patternSegments, segments)) return { route, params: extractParams(patternSegments, segments) };
     }
     return undefined;

@@ -23,19 +23,19 @@ export function isCommonHeader(header: string): boolean {
 
 /** Writes a response. A stream's headers are flushed immediately, and the connection is closed if the stream fails. */
 export function writeResponse(response: ServerResponse, apiResponse: ApiResponse, method: string): void {
-  const routeHeaders = Object.fromEntries(
-    Object.entries(apiResponse.headers).filter(([name]) => !isCommonHeader(name)),
-  );
-  const { "content-length": length, ...headers } = { ...commonHeaders, ...routeHeaders };
-  if (apiResponse.body instanceof Uint8Array) {
-    const lengthHeader =
-      apiResponse.status === 204 ? {} : { "Content-Length": length ?? String(apiResponse.body.length) };
-    response.writeHead(apiResponse.status, { ...headers, ...lengthHeader });
-    response.end(method === "HEAD" ? undefined : apiResponse.body);
+  const { status, body } = apiResponse;
+  const headers = { ...commonHeaders };
+  for (const [name, value] of Object.entries(apiResponse.headers))
+    if (name !== "content-length" && !isCommonHeader(name)) headers[name] = value;
+  const length = apiResponse.headers["content-length"];
+  if (body instanceof Uint8Array) {
+    if (status !== 204) headers["Content-Length"] = length ?? String(body.length);
+    response.writeHead(status, headers).end(method === "HEAD" ? undefined : body);
     return;
   }
-  response.writeHead(apiResponse.status, { ...headers, ...(length !== undefined && { "Content-Length": length }) });
+  if (length !== undefined) headers["Content-Length"] = length;
+  response.writeHead(status, headers);
   response.flushHeaders();
   // If either side fails, `pipeline` destroys the other side, so the callback has nothing to do.
-  pipeline(Readable.from(apiResponse.body), response, () => undefined);
+  pipeline(Readable.from(body), response, () => undefined);
 }
