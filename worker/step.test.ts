@@ -315,6 +315,8 @@ function timeline(start: TaskContext, ends: (signal: string) => boolean): string
       at = next.until;
     } else if (next.do === "note") {
       current = { ...current, stop: next.stop };
+    } else if (next.do === "inspectSignal") {
+      current = { ...current, stop: { ...next.stop, ignoresSignal: false } };
     } else {
       lines.push(`+${at - now} ${formatStep(next, at)}`);
       if (next.do === "report") current = { ...current, report: { ...next.report, timestamp: at } };

@@ -90,6 +90,10 @@ export interface StopProgress {
   /** The time at which to send the stop signal. By that time, no load balancer sends traffic to the container. */
   readonly signalAt?: MonotonicTime;
   readonly signaledAt?: MonotonicTime;
+  /** See `SignalEvidence`. */
+  readonly lackedHandler?: boolean;
+  /** Known once a container with the longer default grace period has outlasted Docker's. */
+  readonly ignoresSignal?: boolean;
   readonly killedAt?: MonotonicTime;
   /**
    * The time by which the container should have exited. Normally this is the time when SIGKILL was sent. If the engine
@@ -123,6 +127,8 @@ export type Step =
   /** Check once whether these ports of HTTP routes accept connections. */
   | { readonly do: "check"; readonly ports: readonly number[] }
   | { readonly do: "signal"; readonly signal: string; readonly stop: StopProgress }
+  /** Find out whether the container ignores the stop signal that it was sent. */
+  | { readonly do: "inspectSignal"; readonly stop: StopProgress }
   /** Do nothing until that time, or until the task's state changes. */
   | { readonly do: "wait"; readonly until: MonotonicTime; readonly restartRefusal?: string };
 
@@ -376,7 +382,11 @@ function awaitNextCheck(item: TaskItem, { checkAt = never }: RouteReadiness, now
 function stepShutdown(context: TaskContext, now: MonotonicTime): Step {
   if (isContainerRunning(context)) return stepStop(context, now, "wanted");
   const wasKilled = context.stop?.killedAt !== undefined && context.container?.exitCode !== 0 && hasData(context);
-  const error = `killed because it did not stop within ${getGraceMs(context) / 1_000}s: raise stop_grace_period, or set "init: true" if it ignores the stop signal`;
+  const seconds = getGraceMs(context) / 1_000;
+  const error =
+    context.stop?.ignoresSignal === true
+      ? `killed after ${seconds}s because it has no handler for the stop signal: set "init: true"`
+      : `killed because it did not stop within ${seconds}s: raise stop_grace_period, or set "init: true" if it ignores the stop signal`;
   return reportStatus(context, { state: "shutdown", message: "shutdown", ...(wasKilled && { error }) });
 }
 
@@ -399,6 +409,11 @@ function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgres
   if (stop.signaledAt === undefined) {
     const { overdueSince: _, ...others } = stop;
     return { do: "signal", signal: container?.stopSignal ?? "SIGTERM", stop: { ...others, signaledAt: now } };
+  }
+  const hasLongDefault = context.item?.spec.ContainerSpec.StopGracePeriod === undefined && hasData(context);
+  if (hasLongDefault && stop.ignoresSignal === undefined) {
+    const until = stop.signaledAt + times.stopGraceMs;
+    return now < until ? { do: "wait", until } : { do: "inspectSignal", stop };
   }
   const killAt = stop.killedAt === undefined ? stop.signaledAt + getGraceMs(context) : stop.killedAt + killRetryMs;
   if (now < killAt) return { do: "wait", until: killAt };
@@ -491,6 +506,7 @@ function getReportedState(context: TaskContext): TaskState {
 }
 
 function getGraceMs(context: TaskContext): number {
+  if (context.stop?.ignoresSignal === true) return times.stopGraceMs;
   return getStopGraceMs(context.item?.spec.ContainerSpec ?? { Image: "" }, hasData(context));
 }
 

@@ -13,6 +13,7 @@ import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
+import { getProbePorts } from "../../health-probe.ts";
 import { listNewHostPorts } from "../../host-ports.ts";
 import { addRestart, isSameReplica, type LocalReport, mustWaitForRestarted } from "../../local-restart.ts";
 import { withClosingTime } from "../../route-readiness.ts";
@@ -25,8 +26,10 @@ import {
   getStopProgressAfterFailedSignal,
   type NewReport,
   type Step,
+  type StopProgress,
   type TaskContext,
 } from "../../step.ts";
+import { ignoresStopSignal } from "../../stop-signal.ts";
 import { buildPullReport } from "../images/report.ts";
 import type { Log } from "../log.ts";
 import type { DataPlaneSync } from "../network/data-plane-sync.ts";
@@ -37,6 +40,7 @@ import { CheckRunner, type CheckRunnerOptions } from "./check-runner.ts";
 import { findClosedPorts, isContainerListening, type OpenPortLister, waitUntilListening } from "./listening.ts";
 import { type RuntimeMonitor, StartTimeoutError } from "./runtime-monitor.ts";
 import { Semaphore } from "./semaphore.ts";
+import { isNodeJs, lacksSignalHandler } from "./signal-handler.ts";
 import { TaskRecord } from "./task-record.ts";
 
 export interface ExecutorOptions extends CheckRunnerOptions {
@@ -286,6 +290,7 @@ export class Executor {
     if (action.do === "check") return await this.#checkRoutePorts(record, action.ports);
     if (action.do === "track") return await this.#track(record, action.names);
     if (action.do === "probe") return await this.#probeHealth(record, action.ports, signal);
+    if (action.do === "inspectSignal") return this.#inspectSignal(record, action.stop);
     if (action.do === "resume") await this.#options.beforeResume(record.item(), signal);
     // Wait outside the semaphore, so that other containers can stop in the meantime.
     if (action.do === "remove") await this.#options.beforeRemove(record);
@@ -343,6 +348,22 @@ export class Executor {
     record.update({ healthProbe: { at: clock.monotonic(), hasPassed } });
   }
 
+  #inspectSignal(record: TaskRecord, stop: StopProgress): void {
+    const { processes, openPorts, clock } = this.#options;
+    const { item, startedAt = clock.monotonic() } = record.context;
+    const container = assertPresent(record.context.container, "the container of a stopping task");
+    const directory = `${processes}/${container.pid}`;
+    const ports = item && getProbePorts(item, container);
+    const ignoresSignal = ignoresStopSignal({
+      lackedHandler: stop.lackedHandler === true,
+      lacksHandler: lacksSignalHandler(directory, container.stopSignal),
+      isNodeJs: isNodeJs(directory),
+      listens: ports && isContainerListening(ports, { directory, openPorts }),
+      uptimeMs: clock.monotonic() - startedAt,
+    });
+    record.update({ stop: { ...stop, ignoresSignal } });
+  }
+
   async #checkRoutePorts(record: TaskRecord, ports: readonly number[]): Promise<void> {
     const { processes, openPorts, clock } = this.#options;
     const { container, portCheck, report } = record.context;
@@ -384,10 +405,13 @@ export class Executor {
       case "restoreFiles":
         await actions.restoreFiles(record.item(), record.requireContainer());
         return;
-      case "signal":
+      case "signal": {
+        const directory = `${this.#options.processes}/${record.context.container?.pid}`;
+        const lackedHandler = lacksSignalHandler(directory, action.signal);
         await engine.signal(record.requireContainer(), action.signal);
-        record.update({ stop: action.stop });
+        record.update({ stop: { lackedHandler, ...action.stop } });
         return;
+      }
       case "remove":
         await record.expectEvent("destroy", engine.remove(record.requireContainer()));
         await actions.taskFiles.remove(record.id);
