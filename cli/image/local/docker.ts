@@ -1,5 +1,6 @@
 import { type StdioOptions, spawn } from "node:child_process";
 import { join } from "node:path";
+import { Duplex } from "node:stream";
 import { stripVTControlCharacters } from "node:util";
 import { assertPresent } from "../../../base/assert.ts";
 import { CliError } from "../../../client/error.ts";
@@ -19,6 +20,9 @@ export interface LocalImage {
    */
   readonly Id: string;
   readonly Architecture: string;
+  /** Present only with the containerd image store. */
+  readonly Descriptor?: object;
+  readonly GraphDriver?: { readonly Name?: string } | null;
 }
 
 interface RunOptions {
@@ -36,13 +40,13 @@ const shortCommandTimeoutMs = 10_000;
  */
 export class LocalDocker {
   readonly #context: Context;
-  readonly #environment: Environment;
+  readonly environment: Environment;
   /** The engine's address, such as "unix:///var/run/docker.sock". Empty if the context cannot be read. */
   readonly host: string;
 
   constructor(context: Context, environment: Environment) {
     this.#context = context;
-    this.#environment = environment;
+    this.environment = environment;
     this.host = resolveHost(environment);
   }
 
@@ -54,6 +58,21 @@ export class LocalDocker {
   /** Writes the image's archive to an open file. */
   async save(id: string, descriptor: number): Promise<void> {
     await this.#run(["image", "save", id], "export the image", descriptor);
+  }
+
+  /** Opens a connection to the engine's API. If docker fails, the connection closes. */
+  dial(): Duplex {
+    const { signal, directory: cwd } = this.#context;
+    const child = spawn("docker", ["system", "dial-stdio"], {
+      env: this.environment,
+      stdio: ["pipe", "pipe", "ignore"],
+      signal,
+      cwd,
+    });
+    const connection = Duplex.from({ readable: child.stdout, writable: child.stdin });
+    child.on("error", (error) => connection.destroy(error));
+    // Destroying the connection early emits an error, which no longer has a reader.
+    return connection.on("error", () => undefined).once("close", () => child.kill());
   }
 
   /** Removes tags, even after Ctrl-C. Ignores errors, because a failed build has not created its tag. */
@@ -68,7 +87,7 @@ export class LocalDocker {
   /** Whether `docker build` is an alias for Buildx, as after `docker buildx install`. */
   hasBuilderAlias(): boolean {
     try {
-      return readConfig(this.#environment).aliases?.builder === "buildx";
+      return readConfig(this.environment).aliases?.builder === "buildx";
     } catch {
       return false; // docker also ignores an invalid config file, and prints a warning.
     }
@@ -126,7 +145,7 @@ export class LocalDocker {
     }: RunOptions & { readonly onOutput?: (text: string) => void } = {},
   ): Promise<{ readonly exitCode: number; readonly stdout: string; readonly stderr: string }> {
     const { directory: cwd } = this.#context;
-    const child = spawn("docker", args, { env: { ...this.#environment, ...environment }, stdio, signal, cwd });
+    const child = spawn("docker", args, { env: { ...this.environment, ...environment }, stdio, signal, cwd });
     const output = { stdout: "", stderr: "" };
     for (const name of ["stdout", "stderr"] as const) {
       child[name]?.setEncoding("utf8").on("data", (text: string) => {

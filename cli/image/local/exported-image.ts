@@ -1,4 +1,5 @@
 import { getContentDigest } from "../../../base/io/digest.ts";
+import { CliError } from "../../../client/error.ts";
 import type { Platform } from "../../../model/image/api.ts";
 import type { FileRange } from "./spool.ts";
 
@@ -12,6 +13,9 @@ export interface ExportedImage {
    */
   readLayers(diffIds: readonly string[]): Promise<ReadonlyMap<string, FileRange>>;
 }
+
+/** The engine could not export single layers. The image can still be exported with `docker save`. */
+export class PartialExportError extends CliError {}
 
 export interface ImageConfig {
   readonly content: Buffer;

@@ -20,6 +20,7 @@ case "$1 $2" in
     case $5 in skein-build:*) [ -e "tag-\${5#*:}" ];; esac && cat "$(cat selected).json" 2>/dev/null ||
       { echo "Error: No such image: $5" >&2; exit 1; };;
   "image save") cat "\${3#sha256:}.tar";;
+  "system dial-stdio") exec "${process.execPath}" -e 'process.stdin.pipe(net.connect("engine.sock")).on("close", process.exit).pipe(process.stdout)';;
   "version ") [ ! -e "stopped-$DOCKER_CONTEXT" ];;
   version*) cat components;;
 esac
@@ -40,8 +41,15 @@ export class FakeDocker {
     this.#directory = directory;
     mkdirSync(directory);
     writeFileSync(join(directory, "docker"), script, { mode: 0o755 });
+    // The builder refuses to forward a port.
+    writeFileSync(join(directory, "ssh"), "#!/bin/sh\nexit 255\n", { mode: 0o755 });
     this.write("selected", "amd64");
     this.environment = { PATH: `${directory}:/usr/bin:/bin`, DOCKER_HOST: "ssh://builder.test", TMPDIR: directory };
+  }
+
+  /** The socket to which `docker system dial-stdio` connects. */
+  get socket(): string {
+    return join(this.#directory, "engine.sock");
   }
 
   write(name: string, content: string | Buffer): void {
@@ -49,10 +57,10 @@ export class FakeDocker {
   }
 
   /** Sets the image that a build for the architecture produces. Each string is the content of a layer. */
-  setImage(contents: readonly string[], architecture = "amd64"): void {
+  setImage(contents: readonly string[], architecture = "amd64", id?: string): void {
     const layers = contents.map((content) => Buffer.from(content));
     const config = createConfig(layers, architecture);
-    const Id = getContentDigest(config);
+    const Id = id ?? getContentDigest(config);
     const manifest = [{ Config: "config.json", Layers: layers.map((_, index) => `${index}/layer.tar`) }];
     const archive = createTar([
       { kind: "file", path: "manifest.json", content: Buffer.from(JSON.stringify(manifest)) },
