@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { precondition } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
@@ -439,6 +439,20 @@ test("prints one line for each event of a rolling update, and then the table", a
     "shop_web   2/2       2          running",
     "",
   ]);
+});
+
+test("prints what a deploy is waiting for, also to a pipe", async () => {
+  writeFileSync(join(directory, "compose.yml"), JSON.stringify({ services: { web: { image: "web:1" } } }));
+  cluster.pauseTasks();
+  const clock = vi.spyOn(FakeManager.prototype, "now").mockImplementation(() => cluster.world.now);
+  onTestFinished(() => clock.mockRestore());
+  const waiting = "Waiting for the new tasks to keep running for 5s\n";
+  const onPrint = (text: string): void => {
+    if (text.includes("0/1 running")) cluster.play("report shop_web.1a=running");
+    if (text.includes("1/1 running")) cluster.play("wait 1000");
+    if (text === waiting) cluster.runTasks();
+  };
+  expect((await run("stack deploy --resolve-image=never shop", { onPrint })).stdout).toContain(waiting);
 });
 
 test("reports a scheduled job as scheduled, and a forced run as unfinished", async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatProgressChanges } from "./progress.ts";
+import { formatProgressChanges, formatWaits } from "./progress.ts";
 import type { Rollout } from "./rollout.ts";
 
 const view = (error?: string, id?: string): Rollout => ({
@@ -19,4 +19,10 @@ test("logs an error once, although its countdown changes", () => {
     "web.1: restarting in 1m5s, attempt 1: boom",
     "web.1: restarting in 2m, attempt 2: boom",
   ]);
+});
+
+test("shows the monitor period once, and only when no service is starting", () => {
+  const monitored = { ...view(), Done: 1, WaitingFor: "the monitor period" };
+  expect(formatWaits([monitored, { ...view(), WaitingFor: "web.1" }])).toEqual(["Waiting for web.1"]);
+  expect(formatWaits([monitored, monitored])).toEqual(["Waiting for the monitor period"]);
 });

@@ -4,6 +4,7 @@ import { truncate } from "../text/table.ts";
 import type { Rollout } from "./rollout.ts";
 
 const maxVisibleSlots = 20;
+const maxVisibleWaits = 3;
 
 /**
  * Renders progress for an interactive terminal: one line per service, followed by one per task. The output never
@@ -50,6 +51,14 @@ export function formatProgressChanges(
       ...pulls.slice(0, maxVisibleSlots).map(({ Name, PullProgress }) => escapeLine(`${Name}: ${PullProgress}`)),
     ];
   });
+}
+
+/** The services are monitored together, so the monitor period is shown only once no service is starting any longer. */
+export function formatWaits(views: readonly Rollout[]): readonly string[] {
+  const unfinished = views.filter(({ Outcome }) => Outcome === "starting" || Outcome === "monitoring");
+  const starting = unfinished.filter(({ Done, Desired }) => Done < Desired);
+  const waits = (starting.length > 0 ? starting : unfinished).flatMap(({ WaitingFor }) => WaitingFor ?? []);
+  return [...new Set(waits)].slice(0, maxVisibleWaits).map((wait) => escapeLine(`Waiting for ${wait}`));
 }
 
 /** Explains why a service has not converged, for the timeout error. */

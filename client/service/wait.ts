@@ -3,7 +3,7 @@ import type { ClientContext } from "../context.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Progress, type WaitTimer, waitFor } from "../wait.ts";
 import { FailureReporter } from "./failure-reporter.ts";
-import { describeUnconvergedService, formatProgressChanges, renderProgress } from "./progress.ts";
+import { describeUnconvergedService, formatProgressChanges, formatWaits, renderProgress } from "./progress.ts";
 import { waitForProxies } from "./proxy-updates.ts";
 import { printReleaseLog } from "./release-log.ts";
 import { createPoller, type Rollout, type WaitTarget } from "./rollout.ts";
@@ -80,11 +80,13 @@ function watchServices(
     }
     const isDone =
       states.includes("failed") || states.includes("crash-loop") || states.every((state) => state === "converged");
+    const waits = formatWaits(views);
+    const size = { width: terminal.width - 1, height: terminal.height - 1 - waits.length };
     return {
       hasPrinted: await options.failures.printFirst(views),
       done: isDone ? { result: last } : undefined,
-      lines: renderProgress(views, { width: terminal.width - 1, height: terminal.height - 1 }),
-      plainLines: formatProgressChanges(shownViews, views),
+      lines: [...renderProgress(views, size), ...waits],
+      plainLines: [...formatProgressChanges(shownViews, views), ...waits],
     };
   };
   return waitFor(context, poll, {

@@ -3,7 +3,7 @@ import { ApiError, ignoreNotFound, UnavailableError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { CliError } from "../error.ts";
 import { FailureReporter } from "../service/failure-reporter.ts";
-import { formatProgressChanges, formatServiceLine, renderProgress } from "../service/progress.ts";
+import { formatProgressChanges, formatServiceLine, formatWaits, renderProgress } from "../service/progress.ts";
 import { printReleaseOutput } from "../service/release-log.ts";
 import { createPoller, type Rollout } from "../service/rollout.ts";
 import { getTimeoutMs } from "../service/wait.ts";
@@ -96,10 +96,11 @@ export class RevisionWatcher {
     this.#printProgress([], views.slice(before.length));
     const hasStarted = revision.Services.some(({ State }) => State === "updating" || State === "monitoring");
     // One sentence per line, because a terminal would truncate a command at the end of a long line.
-    const waiting =
-      revision.WaitingFor === undefined || hasStarted || revision.State !== "deploying"
-        ? []
-        : `Waiting for ${revision.WaitingFor}`.split(/(?<=\.) /);
+    const stepWaits = revision.WaitingFor === undefined ? [] : `Waiting for ${revision.WaitingFor}`.split(/(?<=\.) /);
+    const waiting = revision.State !== "deploying" ? [] : hasStarted ? formatWaits(views) : stepWaits;
+    // The services end their monitor periods at different times, which must not repeat the line.
+    const unprinted = waiting.filter((line) => !hasStarted || !this.#printed.has(line));
+    for (const line of waiting) this.#printed.add(line);
     const updating = revision.Services.filter(({ State }) => State === "updating");
     // After a promotion, the revision stays paused until the managers take its next step.
     const isResuming = revision.State === "paused" && !revision.Services.some(({ State }) => State === "held");
@@ -107,8 +108,11 @@ export class RevisionWatcher {
       minDelayMs: Math.min(maxDelayMs, delayPerServiceMs * updating.length),
       hasPrinted: (await this.failures.printFirst(views)) || hasPrintedSteps,
       done: revision.State === "deploying" || isResuming ? undefined : { result: revision },
-      lines: [...renderProgress(views, { width: width - 1, height: height - 2 }), ...waiting],
-      plainLines: waiting,
+      lines: [
+        ...renderProgress(views, { width: width - 1, height: height - 1 - Math.max(1, waiting.length) }),
+        ...waiting,
+      ],
+      plainLines: unprinted,
     };
   }
 
@@ -166,10 +170,12 @@ export class RevisionWatcher {
   }
 
   async #pollTasks({ Services, State: revisionState }: StackRevisionDetails, timeoutMs: number): Promise<void> {
+    // One service is enough to show the monitor period.
+    const monitored = Services.find(({ State }) => State === "monitoring")?.Name;
     const due = Services.filter(({ Name, ID, State, Effect }) => {
       if (ID === undefined || State === "pending") return false;
       const previous = this.#polledStates.get(Name) ?? (Effect === "keep" ? "converged" : "pending");
-      return State === "updating" || State !== previous;
+      return State === "updating" || State !== previous || Name === monitored;
     });
     do {
       const batch = due.splice(0, maxPolledServices);

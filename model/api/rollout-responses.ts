@@ -48,6 +48,8 @@ export interface RolloutStatus {
   readonly Desired: number;
   readonly Replicas: readonly ReplicaStatus[];
   readonly Note?: RolloutNote;
+  /** Completes "Waiting for", if nothing else explains why the rollout has paused for a second. */
+  readonly WaitingFor?: string;
   /** Set while the replicas wait for a release command or for canary tasks. */
   readonly Phase?: NonNullable<UpdateStatus["Phase"]>;
   /** The task of a release command that has not succeeded, or whose update still waits for another release command. */

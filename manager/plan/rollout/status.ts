@@ -28,6 +28,7 @@ import { findCrashLoop } from "./crash-loop.ts";
 import { evaluateReplicas, type Health, listCurrentReplicas } from "./health.ts";
 import { describeReplicas, describeStoppingReplicas, type Replica, type RolloutContext } from "./replicas.ts";
 import { evaluateRestoredSlot } from "./restored-slot.ts";
+import { describeWait } from "./waiting.ts";
 
 type Verdict = Pick<RolloutStatus, "State" | "Message">;
 
@@ -75,6 +76,8 @@ function describeRollout(
   const desired = "replicas" in mode ? mode.replicas : "completions" in mode ? mode.completions : replicas.length;
   const hold = update?.hold;
   const note = findNote({ service, update, verdict: own, replicas }, scope, context);
+  const Desired = restored?.desired ?? desired;
+  const waitingFor = describeWait(requested, { replicas, desired: Desired }, context.now);
   // The log of a release command cannot be read while its node is down.
   const releaseHold =
     hold !== undefined && (isCanaryPhase(hold) || hold.phase === "release_unknown")
@@ -85,12 +88,13 @@ function describeRollout(
     ...(evaluateUpdate(update, own, scope) ?? toOutcome(requested, own, context.now)),
     Goal: getGoal(service, update),
     Done: replicas.filter(({ status }) => status.IsDone).length,
-    Desired: restored?.desired ?? desired,
+    Desired,
     // The replicas of a held update run the previous spec, so their earlier errors would be mistaken for its failures.
     Replicas: replicas.map(({ status }) =>
       hold !== undefined && status.IsDone ? omit(status, ["Error", "ErrorID"]) : status,
     ),
     ...(note && { Note: note }),
+    ...(waitingFor !== undefined && { WaitingFor: waitingFor }),
     ...(hold && { Phase: hold.phase }),
     ...(releaseHold?.releaseTaskId !== undefined && { ReleaseTaskID: releaseHold.releaseTaskId }),
   };
