@@ -262,10 +262,6 @@ export const times = {
    */
   reconnectGraceFactorMax: 10,
   restartDelayMs: 5_000,
-  /**
-   * The maximum backoff between restarts of a task. Swarm has no backoff and uses the same delay before every restart.
-   */
-  restartDelayMaxMs: 5 * 60_000,
   /** A task that has run for this long is not considered to be crash-looping. */
   stableAfterMs: 10 * 60_000,
   updateMonitorMs: 5_000,

@@ -175,6 +175,7 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Print the merged and interpolated Compose file",
         async () => (await import("./stack/config.ts")).config,
       ),
+      schema: entry("Print the JSON Schema of x-skein", async () => (await import("./stack/schema.ts")).schema),
       history: entry("List the revisions of a stack", async () => (await import("./stack/history.ts")).history),
       rollback: entry(
         "Restore an earlier revision of a stack",

@@ -2,7 +2,6 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { getErrorMessage } from "../../base/error.ts";
 import { parseRoutes } from "../../model/http/route.ts";
-import { optionKeys } from "../../model/http/route-options.ts";
 import { startTask } from "./test/harness.ts";
 import { echo, OptionSite, protocols, type SiteService } from "./test/option-site.ts";
 
@@ -14,7 +13,7 @@ const syntax = fc.constantFrom(
 );
 const text = fc.array(fc.oneof(syntax, fc.string()), { minLength: 1, maxLength: 5 }).map((parts) => parts.join(""));
 const headerName = fc.oneof(fc.stringMatching(/^X-[\w-]{1,8}$/), fc.constantFrom("if", "unless", "0"));
-const validValues: Readonly<Record<(typeof optionKeys)[number], string>> = {
+const validValues: Readonly<Record<string, string>> = {
   "response-headers": "X-A: 1",
   "request-headers": "X-A: 1",
   cors: "https://a.test",
@@ -52,7 +51,7 @@ test.each(protocols)(
       .map((header) => ({ ...header, keys: { "request-headers": header.line, "response-headers": header.line } }))
       .filter(({ keys }) => isAccepted(keys));
     const mutations = fc
-      .sample(fc.tuple(fc.constantFrom(...optionKeys), fc.nat(16), text), { seed, numRuns: 600 })
+      .sample(fc.tuple(fc.constantFrom(...Object.keys(validValues)), fc.nat(16), text), { seed, numRuns: 600 })
       .map(([key, at, insert]) => ({
         ...(key === "forward-auth-headers" && { "forward-auth": "plain/" }),
         [key]: validValues[key].slice(0, at) + insert + validValues[key].slice(at),

@@ -2,10 +2,10 @@ import { assertPresent } from "../../base/assert.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import { listOptionalPorts, withHttpRoutePorts } from "../../model/http/route-ports.ts";
 import { findTaskImage, needsImageStore } from "../../model/image/lookup.ts";
-import { parseLogArchiveSize } from "../../model/logs/archive.ts";
+import { getSetLabel } from "../../model/labels/table/read.ts";
 import { getConditions } from "../../model/node/condition.ts";
 import { getHostname } from "../../model/node/description.ts";
-import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/node.ts";
+import type { Node } from "../../model/node/node.ts";
 import { getTaskRegistryAuth } from "../../model/release/hold.ts";
 import { getAuthForImage } from "../../model/service/registry-auth.ts";
 import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
@@ -152,8 +152,8 @@ function buildSelfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfIt
   const { id, slice, dataPathAddress, role } = node;
   const hostname = getHostname(node);
   const wantedRole = guard.make(node, () => node.spec.Role) ?? role;
-  const imageLimit = guard.make(node, () => parsePercentage(node.spec.Labels[imageLimitLabel] ?? ""));
-  const logArchiveBytes = parseLogArchiveSize(cluster.spec.Labels);
+  const imageLimit = guard.make(node, () => getSetLabel(node.spec.Labels, "skein.image-limit"));
+  const logArchiveBytes = getSetLabel(cluster.spec.Labels, "skein.log-archive-size");
   const previewIds = [...view.stacks()].flatMap((stack) => guard.make(stack, () => getPreviewId(stack)) ?? []).sort();
   const translatedTo = guard.make(node, () => getPeerEncryption(node)?.translatedTo);
   // A widespread condition does not count, because a load balancer could be left without any node.

@@ -21,26 +21,27 @@ type RetentionUnit = keyof typeof periodFunctionsByUnit;
 export type Retention = readonly { readonly unit: RetentionUnit; readonly count: number }[];
 
 /** Applies only to the backups that were made under it, so that no upgrade or forgotten setting removes older backups. */
-export const defaultRetention: Retention = [
-  { unit: "d", count: 7 },
-  { unit: "w", count: 4 },
-  { unit: "m", count: 6 },
-];
+export const defaultRetentionText = "7d/4w/6m";
+export const defaultRetention: Retention = parseRetention(defaultRetentionText, "the default retention");
 export const keepAll: Retention = [{ unit: "l", count: Number.POSITIVE_INFINITY }];
 
 /** Parses `all`, or a policy such as `7d/4w/6m`. Throws INVALID with a message that starts with `subject`. */
 export function parseRetention(text: string, subject: string): Retention {
+  return parseRetentionText(text, (problem) => {
+    throw invalid(`${subject}: ${problem}`);
+  });
+}
+
+export function parseRetentionText(text: string, fail: (problem: string) => never): Retention {
   if (text === "all") return keepAll;
   const rules = text.split("/").map((part) => {
     const [, count, unit] = /^([1-9]\d{0,3})([lhdwmy])$/.exec(part.trim()) ?? [];
     // The cast is safe because the regular expression matches only valid units.
     if (count !== undefined) return { unit: unit as RetentionUnit, count: Number(count) };
     const units = "l (last), h (hourly), d (daily), w (weekly), m (monthly) and y (yearly)";
-    throw invalid(`${subject}: "${text}" is not a retention policy such as 7d/4w/6m or all; the units are ${units}`);
+    return fail(`"${text}" is not a retention policy such as 7d/4w/6m or all; the units are ${units}`);
   });
-  if (new Set(rules.map(({ unit }) => unit)).size < rules.length)
-    throw invalid(`${subject}: "${text}" uses a unit twice`);
-  return rules;
+  return new Set(rules.map(({ unit }) => unit)).size < rules.length ? fail(`"${text}" uses a unit twice`) : rules;
 }
 
 export function formatRetention(retention: Retention): string {

@@ -1,5 +1,6 @@
 import { invalid } from "../../base/error.ts";
-import { getAllHosts, getRouteLabel, type HttpRoute, type RouteTls } from "./route.ts";
+import type { RouteTls } from "../labels/table/route-values.ts";
+import { getAllHosts, getRouteLabel, type HttpRoute } from "./route.ts";
 
 /** The TCP ports of the proxy. They are reserved on all nodes while any route exists. */
 export const proxyPorts = { http: 80, https: 443 } as const;

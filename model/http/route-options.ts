@@ -1,6 +1,3 @@
-import { parseDurationMs } from "../../base/duration.ts";
-import { parseSize } from "../../base/size.ts";
-
 /** The options that change a route's requests and responses. */
 export interface RouteOptions {
   readonly responseHeaders?: readonly Header[];
@@ -38,31 +35,10 @@ interface RateLimit {
   readonly periodMs: number;
 }
 
-export const optionKeys = [
-  "response-headers",
-  "request-headers",
-  "cors",
-  "compress",
-  "rate-limit",
-  "max-body",
-  "timeout",
-  "forward-auth",
-  "forward-auth-headers",
-  "error-page",
-] as const;
-type OptionKey = (typeof optionKeys)[number];
-
-/** Reads the labels of one route. */
-export interface LabelReader<Key extends string> {
-  /** Returns undefined if the label is absent. Throws if `parse` returns undefined. */
-  read<Value>(key: Key, expected: string, parse: (text: string) => Value | undefined): Value | undefined;
-  fail(key: Key, problem: string): never;
-}
-
-const maxHeaders = 32;
+export const maxHeaders = 32;
 /** The proxy reserves room for these headers in every buffer. */
 const maxHeaderBytes = 4_096;
-const maxOrigins = 100;
+export const maxOrigins = 100;
 const dayMs = 86_400_000;
 const headerNamePattern = /^[a-z0-9][\w-]{0,63}$/i;
 const originPattern = /^[a-z][a-z0-9+.-]{0,31}:\/\/([a-z0-9_.-]{1,253}|\[[0-9a-f:]{2,39}\])(:[1-9]\d{0,4})?$/;
@@ -72,35 +48,7 @@ const framingHeaders =
   /^(connection|content-(encoding|length)|expect|http2-settings|keep-alive|proxy-connection|te|trailer|transfer-encoding|upgrade)$/;
 const forwardingHeaders = /^(host|x-forwarded-(for|host|prefix|proto)|x-real-ip)$/;
 
-type Direction = "request" | "response";
-
-/** Returns undefined if the route has no options. */
-export function parseRouteOptions(labels: LabelReader<OptionKey>): RouteOptions | undefined {
-  const readHeaders = (direction: Direction): readonly Header[] | undefined => {
-    const key = `${direction}-headers` as const;
-    const headers = labels.read(key, 'a list of "Name: value" lines', parseHeaders);
-    const problem = headers && findHeadersProblem(headers, direction);
-    return problem === undefined ? headers : labels.fail(key, problem);
-  };
-  const options = Object.entries({
-    responseHeaders: readHeaders("response"),
-    requestHeaders: readHeaders("request"),
-    corsOrigins: labels.read("cors", "* or a list of origins such as https://app.example.com", parseOrigins),
-    compress: labels.read("compress", "true or false", parseBoolean) || undefined,
-    rateLimit: labels.read("rate-limit", "a number of requests per 1s to 24h, such as 100/10s", parseRateLimit),
-    maxBodyBytes: labels.read("max-body", "a size such as 10m", (text) => keepIf(parseSize(text), isBodySize)),
-    timeoutMs: labels.read("timeout", "a duration from 1s to 24h, such as 30s", (text) =>
-      keepIf(parseDurationMs(text), isDuration),
-    ),
-    forwardAuth: readForwardAuth(labels),
-    errorPageConfigName: labels.read(
-      "error-page",
-      "config:NAME",
-      (text) => /^config:([a-zA-Z0-9][\w.-]{0,63})$/.exec(text)?.[1],
-    ),
-  } satisfies { [Key in keyof RouteOptions]-?: unknown }).filter(([, value]) => value !== undefined);
-  return options.length === 0 ? undefined : Object.fromEntries(options);
-}
+export type Direction = "request" | "response";
 
 /**
  * Returns the route of the authentication service that serves the path: the first of those with the longest prefix.
@@ -121,7 +69,7 @@ export function describeMissingAuthRoute({ serviceName, path }: ForwardAuth): st
   return `service ${serviceName} does not exist, or has no route without forward-auth for the path ${path}: deploy that service with such a route`;
 }
 
-/** Whether `parseRouteOptions` could have returned these options. Only such options may reach a proxy's configuration. */
+/** Whether labels could have declared these options. Only such options may reach a proxy's configuration. */
 export function areOptionsValid(options: RouteOptions): boolean {
   const { responseHeaders = [], requestHeaders = [], corsOrigins, rateLimit, maxBodyBytes, timeoutMs } = options;
   return (
@@ -135,46 +83,16 @@ export function areOptionsValid(options: RouteOptions): boolean {
   );
 }
 
-export function parseBoolean(text: string): boolean | undefined {
-  return text === "true" || text === "false" ? text === "true" : undefined;
-}
-
-function readForwardAuth(labels: LabelReader<OptionKey>): ForwardAuth | undefined {
-  const headers = labels.read("forward-auth-headers", "a list of header names", (text) =>
-    text.split(",", maxHeaders + 1).map((name) => name.trim()),
-  );
-  const problem = headers && findIdentityHeadersProblem(headers);
-  if (problem !== undefined) labels.fail("forward-auth-headers", problem);
-  const forwardAuth = labels.read("forward-auth", "a service name and a path, such as sso/oauth2/auth", (text) => {
-    const [, serviceName, path] = /^([a-zA-Z0-9][\w.-]{0,127})(\/.*)$/.exec(text) ?? [];
-    return path === undefined || serviceName === undefined
-      ? undefined
-      : keepIf({ serviceName, path, headers: headers ?? [] }, isForwardAuth);
-  });
-  if (headers !== undefined && forwardAuth === undefined)
-    labels.fail("forward-auth-headers", "the route has no forward-auth: set that key too");
-  return forwardAuth;
-}
-
-function isForwardAuth({ path, headers }: ForwardAuth): boolean {
+export function isForwardAuth({ path, headers }: ForwardAuth): boolean {
   return path.startsWith("/") && authPathPattern.test(path) && findIdentityHeadersProblem(headers) === undefined;
 }
 
-function findIdentityHeadersProblem(names: readonly string[]): string | undefined {
+export function findIdentityHeadersProblem(names: readonly string[]): string | undefined {
   const headers = names.map((name) => ({ name, value: "" }));
   return findHeadersProblem(headers, "request");
 }
 
-function parseHeaders(text: string): readonly Header[] | undefined {
-  const lines = text.split("\n").filter((line) => line.trim() !== "");
-  if (lines.length === 0 || !lines.every((line) => line.includes(":"))) return undefined;
-  return lines.map((line) => {
-    const colon = line.indexOf(":");
-    return { name: line.slice(0, colon).trim(), value: line.slice(colon + 1).trim() };
-  });
-}
-
-function findHeadersProblem(headers: readonly Header[], direction: Direction): string | undefined {
+export function findHeadersProblem(headers: readonly Header[], direction: Direction): string | undefined {
   const bytes = headers.reduce((sum, { name, value }) => sum + name.length + value.length, 0);
   if (headers.length > maxHeaders || bytes > maxHeaderBytes)
     return `use at most ${maxHeaders} headers, with at most ${maxHeaderBytes} characters in total`;
@@ -192,39 +110,19 @@ function findHeadersProblem(headers: readonly Header[], direction: Direction): s
   return undefined;
 }
 
-function parseOrigins(text: string): readonly string[] | undefined {
-  // Browsers send an origin in lowercase, and without its default port.
-  const normalize = (origin: string): string =>
-    origin
-      .trim()
-      .replace(/[A-Z]/g, (letter) => letter.toLowerCase())
-      .replace(/^(?:(https:.*):443|(http:.*):80)$/, "$1$2");
-  return keepIf(text.split(",", maxOrigins + 1).map(normalize), areOrigins);
-}
-
-function areOrigins(origins: readonly string[]): boolean {
+export function areOrigins(origins: readonly string[]): boolean {
   if (origins.length === 1 && origins[0] === "*") return true;
   return origins.length > 0 && origins.length <= maxOrigins && origins.every((origin) => originPattern.test(origin));
 }
 
-function parseRateLimit(text: string): RateLimit | undefined {
-  const [, count, period = ""] = /^(\d{1,9})\/(.+)$/.exec(text) ?? [];
-  const periodMs = parseDurationMs(/^[smh]$/.test(period) ? `1${period}` : period);
-  return periodMs === undefined ? undefined : keepIf({ requests: Number(count), periodMs }, isRateLimit);
-}
-
-function isRateLimit({ requests, periodMs }: RateLimit): boolean {
+export function isRateLimit({ requests, periodMs }: RateLimit): boolean {
   return Number.isInteger(requests) && requests > 0 && requests < 1e9 && isDuration(periodMs);
 }
 
-function isBodySize(bytes: number): boolean {
+export function isBodySize(bytes: number): boolean {
   return Number.isSafeInteger(bytes) && bytes > 0;
 }
 
 function isDuration(ms: number): boolean {
   return Number.isInteger(ms) && ms >= 1_000 && ms <= dayMs;
-}
-
-function keepIf<Value>(value: Value | undefined, isValid: (value: Value) => boolean): Value | undefined {
-  return value !== undefined && isValid(value) ? value : undefined;
 }

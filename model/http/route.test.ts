@@ -110,7 +110,7 @@ const invalidValues = {
   "forward-auth-headers": ["", "X-User", "X A"],
   "rate-limit": ["100", "0/s", "1/1ms", "1/25h", "1.5/s"],
   "max-body": ["0", "-1", "big"],
-  timeout: ["30", "0", "25h", "1.0005s"],
+  timeout: ["30", "0", "25h", "999ms"],
 };
 
 test.each(Object.entries(invalidValues).flatMap(([key, values]) => values.map((value) => [key, value] as const)))(

@@ -1,7 +1,9 @@
 import { invalid } from "../../base/error.ts";
-import { isIpAddress, isIpv4Block, isIpv6Block } from "../../base/ip/address.ts";
 import type { Labels } from "../cluster/meta.ts";
-import { optionKeys, parseBoolean, parseRouteOptions, type RouteOptions } from "./route-options.ts";
+import { parseDeclared, type ValueOf } from "../labels/table/read.ts";
+import { type RouteKey, routeSettings } from "../labels/table/route.ts";
+import type { RouteTls } from "../labels/table/route-values.ts";
+import type { RouteOptions } from "./route-options.ts";
 
 /**
  * The labels of a service's first route have the form "skein.http.KEY". Each additional route has a name, and uses
@@ -9,21 +11,7 @@ import { optionKeys, parseBoolean, parseRouteOptions, type RouteOptions } from "
  */
 export const httpLabelPrefix = "skein.http.";
 
-export const routeKeys = [
-  "host",
-  "port",
-  "path",
-  "strip-path",
-  "protocol",
-  "tls",
-  "redirect-from",
-  "sticky",
-  "allow",
-  "auth",
-  "maintenance",
-  ...optionKeys,
-] as const;
-type RouteKey = (typeof routeKeys)[number];
+export const routeKeys = Object.keys(routeSettings) as readonly RouteKey[]; // The cast restores the type of the keys.
 
 /** The keys that restrict who can reach a route. */
 export const accessKeys = ["allow", "auth", "forward-auth"] as const;
@@ -33,11 +21,6 @@ export type AccessKey = (typeof accessKeys)[number];
 export function isRestriction(value: string | undefined): value is string {
   return value !== undefined && value !== "off" && value !== "inherit";
 }
-
-export type RouteTls =
-  | { readonly kind: "auto" | "internal" | "off" }
-  /** The secret contains the certificate chain and the private key in PEM format. */
-  | { readonly kind: "secret"; readonly secretName: string };
 
 /** An HTTP route, as declared in a service's labels. */
 export interface HttpRoute {
@@ -68,8 +51,6 @@ export interface HttpRoute {
 
 const maxRoutes = 32;
 const maxListLength = 100;
-const hostPattern = /^(?=.{1,253}$)(\*\.)?(?!-)[a-z0-9-]{1,63}(?<!-)(\.(?!-)[a-z0-9-]{1,63}(?<!-))*$/;
-const objectNamePattern = /^[a-zA-Z0-9][\w.-]{0,63}$/;
 
 /**
  * Returns the service's routes, sorted by name. Throws INVALID with a message that names the invalid label and explains
@@ -79,10 +60,8 @@ export function parseRoutes(labels: Labels): readonly HttpRoute[] {
   const names = new Set(Object.keys(labels).filter(isHttpLabel).map(parseRouteName));
   if (names.size > maxRoutes) throw invalid(`a service can have at most ${maxRoutes} routes (skein.http.* labels)`);
   // Routes often have the same hosts, which are then parsed, stored and indexed only once.
-  const hostLists = new Map<string, readonly string[] | undefined>();
-  const parseSharedHosts = (text: string): readonly string[] | undefined =>
-    hostLists.get(text) ?? hostLists.set(text, parseHosts(text)).get(text);
-  return [...names].sort().map((name) => parseRoute(name, labels, parseSharedHosts));
+  const hostLists = new Map<string, readonly string[]>();
+  return [...names].sort().map((name) => parseRoute(name, labels, hostLists));
 }
 
 /**
@@ -129,66 +108,50 @@ function parseRouteName(label: string): string {
   );
 }
 
-function parseRoute(name: string, labels: Labels, parseHostList: typeof parseHosts): HttpRoute {
-  const fail = (key: RouteKey, problem: string): never => {
-    throw invalid(`label ${getRouteLabel(name, key)}: ${problem}`);
-  };
-  const readLabel = <Value>(
-    key: RouteKey,
-    expected: string,
-    parse: (text: string) => Value | undefined,
-  ): Value | undefined => {
+type SettingReader = <Key extends RouteKey>(key: Key) => ValueOf<(typeof routeSettings)[Key]>;
+
+function parseRoute(name: string, labels: Labels, hostLists: Map<string, readonly string[]>): HttpRoute {
+  const getSubject = (key: RouteKey): string => `label ${getRouteLabel(name, key)}`;
+  const read: SettingReader = (key) => {
     const text = labels[getRouteLabel(name, key)];
-    if (accessKeys.some((each) => each === key) && !isRestriction(text)) return undefined;
-    const value = text === undefined ? undefined : parse(text);
-    if (text !== undefined && value === undefined) fail(key, `${JSON.stringify(text)} is not ${expected}`);
-    return value;
+    const isAbsent = accessKeys.some((each) => each === key) && !isRestriction(text);
+    return parseDeclared(routeSettings[key], isAbsent ? undefined : text, getSubject(key));
   };
-  const readFlag = (key: RouteKey): boolean => readLabel(key, "true or false", parseBoolean) ?? false;
   for (const key of ["host", "redirect-from", "allow"] as const) {
     const items = labels[getRouteLabel(name, key)]?.split(",", maxListLength + 1) ?? [];
     if (items.length > maxListLength)
-      fail(
-        key,
-        `the list has more than ${maxListLength} items; shorten it${key === "allow" ? "" : ", or add another route"}`,
+      throw invalid(
+        `${getSubject(key)}: the list has more than ${maxListLength} items; shorten it${key === "allow" ? "" : ", or add another route"}`,
       );
   }
-  const hosts = readLabel("host", "a list of host names such as shop.example.com,*.example.org", parseHostList);
-  if (hosts === undefined)
-    throw invalid(`label ${getRouteLabel(name, "host")} is missing: set it to the route's host name`);
-  const port = readLabel("port", "a port number from 1 to 65535", parsePort);
+  const hostText = labels[getRouteLabel(name, "host")] ?? "";
+  const hosts = hostLists.get(hostText) ?? read("host");
+  if (hosts === undefined) throw invalid(`${getSubject("host")} is missing: set it to the route's host name`);
+  hostLists.set(hostText, hosts);
+  const port = read("port");
   if (port === undefined)
-    throw invalid(`label ${getRouteLabel(name, "port")} is missing: set it to the port that the container listens on`);
-  const redirectFrom = readLabel("redirect-from", "a list of host names such as www.example.com", parseHostList) ?? [];
+    throw invalid(`${getSubject("port")} is missing: set it to the port that the container listens on`);
+  const redirectFrom = read("redirect-from") ?? [];
   if (
     redirectFrom.length > 0 &&
     (hosts[0]?.startsWith("*") === true || redirectFrom.some((host) => hosts.includes(host)))
   ) {
     throw invalid(
-      `label ${getRouteLabel(name, "redirect-from")}: these hosts redirect to the first host of the route, so that host must not be a wildcard, and none of the route's hosts may be listed here`,
+      `${getSubject("redirect-from")}: these hosts redirect to the first host of the route, so that host must not be a wildcard, and none of the route's hosts may be listed here`,
     );
   }
-  const allow = readLabel("allow", "a list of addresses or subnets such as 203.0.113.7,10.0.0.0/8", (text) =>
-    parseList(text, (block) => isIpv4Block(block) || isIpv6Block(block)),
-  );
-  const authSecretName = readLabel("auth", "secret:NAME", (text) => parseReference("secret", text));
-  const maintenance =
-    readLabel(
-      "maintenance",
-      "true, false or config:NAME",
-      (text) => parseBoolean(text) ?? parseReference("config", text),
-    ) ?? false;
-  const options = parseRouteOptions({ read: readLabel, fail });
+  const [allow, authSecretName, maintenance] = [read("allow"), read("auth"), read("maintenance")];
+  const options = readOptions(read, getSubject("forward-auth-headers"));
   return {
     name,
     hosts,
     port,
-    path: readLabel("path", "a path prefix such as /api, made of letters, digits and . _ ~ @ + = -", parsePath) ?? "/",
-    stripPath: readFlag("strip-path"),
-    isHttp2: readLabel("protocol", "one of http, http2, grpc", (text) => protocols.get(text)) ?? false,
-    tls: readLabel("tls", "one of auto, internal, off, secret:NAME", parseTls) ?? { kind: "auto" },
+    path: read("path"),
+    stripPath: read("strip-path"),
+    isHttp2: read("protocol") !== "http",
+    tls: read("tls"),
     redirectFrom,
-    isSticky: readFlag("sticky"),
+    isSticky: read("sticky"),
     ...(allow !== undefined && { allow }),
     ...(authSecretName !== undefined && { authSecretName }),
     ...(maintenance !== false && { maintenance: maintenance === true ? {} : { configName: maintenance } }),
@@ -196,38 +159,21 @@ function parseRoute(name: string, labels: Labels, parseHostList: typeof parseHos
   };
 }
 
-const protocols: ReadonlyMap<string, boolean> = new Map([
-  ["http", false],
-  ["http2", true],
-  ["grpc", true],
-]);
-
-function parsePort(text: string): number | undefined {
-  return /^[1-9]\d{0,4}$/.test(text) && Number(text) < 65_536 ? Number(text) : undefined;
-}
-
-function parseHosts(text: string): readonly string[] | undefined {
-  const lowercaseText = text.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
-  return parseList(lowercaseText, (host) => hostPattern.test(host) && !isIpAddress(host));
-}
-
-function parseList(text: string, isValid: (item: string) => boolean): readonly string[] | undefined {
-  const items = text.split(",").map((item) => item.trim());
-  return items.every(isValid) ? [...new Set(items)] : undefined;
-}
-
-function parsePath(text: string): string | undefined {
-  const isValid = /^(?=.{1,256}$)(\/[\w.~@+=-]+)*\/?$/.test(text) && !/\/\.\.?(\/|$)/.test(text);
-  return isValid ? text.replace(/(?<=.)\/$/, "") : undefined;
-}
-
-function parseTls(text: string): RouteTls | undefined {
-  if (text === "auto" || text === "internal" || text === "off") return { kind: text };
-  const secretName = parseReference("secret", text);
-  return secretName === undefined ? undefined : { kind: "secret", secretName };
-}
-
-function parseReference(kind: "secret" | "config", text: string): string | undefined {
-  const name = text.slice(kind.length + 1);
-  return text.startsWith(`${kind}:`) && objectNamePattern.test(name) ? name : undefined;
+/** Returns undefined if the route has no options. */
+function readOptions(read: SettingReader, headersSubject: string): RouteOptions | undefined {
+  const [headers, authService] = [read("forward-auth-headers"), read("forward-auth")];
+  if (headers !== undefined && authService === undefined)
+    throw invalid(`${headersSubject}: the route has no forward-auth: set that key too`);
+  const options = Object.entries({
+    responseHeaders: read("response-headers"),
+    requestHeaders: read("request-headers"),
+    corsOrigins: read("cors"),
+    compress: read("compress") || undefined,
+    rateLimit: read("rate-limit"),
+    maxBodyBytes: read("max-body"),
+    timeoutMs: read("timeout"),
+    forwardAuth: authService && { ...authService, headers: headers ?? [] },
+    errorPageConfigName: read("error-page"),
+  } satisfies { [Key in keyof RouteOptions]-?: unknown }).filter(([, value]) => value !== undefined);
+  return options.length === 0 ? undefined : Object.fromEntries(options);
 }

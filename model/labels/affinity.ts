@@ -2,6 +2,7 @@ import { invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { parseLabel } from "./table/read.ts";
 
 /** A service's affinity and anti-affinity rules, parsed from its labels. */
 export interface Affinity {
@@ -26,13 +27,10 @@ export interface AffinityTerm {
 /** Parses the affinity labels, if present. Throws INVALID with the name of the offending label. */
 export function parseAffinity(labels: Labels): Affinity | undefined {
   if (affinityLabels.every((label) => labels[label] === undefined)) return undefined;
-  const rank = labels[rankLabel] ?? "tasks";
-  if (rank !== "tasks" && rank !== "reserved")
-    throw invalid(`label ${rankLabel}: '${rank}' must be 'tasks' or 'reserved'`);
   return {
     needs: parseTerms(labels, affinityLabel),
     prefers: parseTerms(labels, preferLabel),
-    byReserved: rank === "reserved",
+    byReserved: parseLabel(labels, rankLabel) === "reserved",
   };
 }
 
@@ -58,17 +56,13 @@ export function getAntiAffinityNames({ needs }: Affinity): readonly string[] {
 const affinityLabel = "skein.affinity";
 const preferLabel = "skein.prefer";
 const rankLabel = "skein.rank";
-export const affinityLabels: readonly string[] = [affinityLabel, preferLabel, rankLabel];
+const affinityLabels: readonly string[] = [affinityLabel, preferLabel, rankLabel];
 export const stackLabel = "com.docker.stack.namespace";
-const pattern = /^service(==|!=)([A-Za-z0-9][\w.-]*)$/;
 
-function parseTerms(labels: Labels, label: string): readonly AffinityTerm[] {
+function parseTerms(labels: Labels, label: typeof affinityLabel | typeof preferLabel): readonly AffinityTerm[] {
   const stack = labels[stackLabel];
-  const entries = labels[label]?.split(",").map((text) => text.replaceAll(/\s/g, "")) ?? [];
-  return entries.map((text) => {
-    const [, operator, name = ""] = pattern.exec(text) ?? [];
-    if (operator === undefined)
-      throw invalid(`label ${label}: '${text}' must have the form service==NAME or service!=NAME`);
-    return { names: stack === undefined ? [name] : [`${stack}_${name}`, name], isTogether: operator === "==" };
-  });
+  return (parseLabel(labels, label) ?? []).map(({ name, isTogether }) => ({
+    names: stack === undefined ? [name] : [`${stack}_${name}`, name],
+    isTogether,
+  }));
 }

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { ServiceSpec } from "../service/spec.ts";
-import { getMinAvailable, isValidMinAvailable, requiresAllReplicas } from "./min-available.ts";
+import { getMinAvailable, minAvailableLabel, requiresAllReplicas } from "./min-available.ts";
+import { parseLabel } from "./table/read.ts";
 import { getUpdateOrder, startsReplacementFirst, validateMinAvailable } from "./update-order.ts";
 
 type Part = Partial<Omit<ServiceSpec, "Labels">> & { readonly label?: string; readonly onLost?: string };
@@ -22,13 +23,13 @@ function makeSpec({ label, onLost, ...part }: Part): ServiceSpec {
 }
 
 test.each(["0", "2", "100", "0%", "50%", "100%"])("accepts the valid minimum task count %s", (text) => {
-  expect(isValidMinAvailable(text)).toBe(true);
+  expect(parseLabel({ [minAvailableLabel]: text }, minAvailableLabel)).toBeDefined();
 });
 
 test.each(["", "half", "-1", "+1", "1.5", "50 %", "%", "101%", "1e3", "0x2", "9999999999"])(
   "rejects the invalid minimum task count %s",
   (text) => {
-    expect(isValidMinAvailable(text)).toBe(false);
+    expect(() => parseLabel({ [minAvailableLabel]: text }, minAvailableLabel)).toThrow("is not a number of tasks");
   },
 );
 

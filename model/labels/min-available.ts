@@ -1,6 +1,7 @@
 import { getMajority, keepsMajority } from "../service/members.ts";
 import { getMode, type SharedSpec } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { getLabel } from "./table/read.ts";
 
 /** Service label: the number of tasks that must keep running during planned disruptions, such as `2` or `50%`. */
 export const minAvailableLabel = "skein.min-available";
@@ -15,7 +16,7 @@ export function getMinAvailable(spec: SharedSpec): number {
   const config = spec as ServiceSpec;
   if (Labels[minAvailableLabel] === undefined) return keepsMajority(config) ? getMajority(config) : 0;
   const mode = getMode(Mode);
-  const requested = parseCountOrPercentage(Labels[minAvailableLabel] ?? "0");
+  const requested = getLabel(Labels, minAvailableLabel);
   if (mode.kind !== "replicated" || requested === undefined) return 0;
   return Math.min(
     mode.replicas,
@@ -30,21 +31,4 @@ export function getMinAvailable(spec: SharedSpec): number {
 export function requiresAllReplicas(spec: SharedSpec): boolean {
   const mode = getMode(spec.Mode);
   return mode.kind === "replicated" && mode.replicas > 0 && getMinAvailable(spec) === mode.replicas;
-}
-
-export function isValidMinAvailable(text: string): boolean {
-  return parseCountOrPercentage(text) !== undefined;
-}
-
-interface CountOrPercentage {
-  readonly value: number;
-  /** Whether `value` is a percentage of the replicas. */
-  readonly isPercentage: boolean;
-}
-
-function parseCountOrPercentage(text: string): CountOrPercentage | undefined {
-  const [, digits, percent] = /^(\d{1,9})(%?)$/.exec(text) ?? [];
-  if (digits === undefined) return undefined;
-  const amount = { value: Number(digits), isPercentage: percent === "%" };
-  return amount.isPercentage && amount.value > 100 ? undefined : amount;
 }

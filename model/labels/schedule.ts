@@ -3,6 +3,7 @@ import type { Instant } from "../../base/clock.ts";
 import { getErrorMessage, invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { parseLabel } from "./table/read.ts";
 
 export interface Cron {
   /** A cron expression with five fields, or a short form such as `@hourly`. */
@@ -32,10 +33,10 @@ export function parseSchedule(labels: Labels): Schedule | undefined {
   if (expression === undefined) return undefined;
   return {
     expression: expression.trim(),
-    timezone: labels[optionLabels.timezone] ?? "UTC",
-    overlap: parseEnumLabel(labels, optionLabels.overlap, ["skip", "queue", "replace"]),
-    misfire: parseEnumLabel(labels, optionLabels.misfire, ["run", "skip"]),
-    suspend: parseEnumLabel(labels, optionLabels.suspend, ["false", "true"]) === "true",
+    timezone: parseLabel(labels, optionLabels.timezone),
+    overlap: parseLabel(labels, optionLabels.overlap),
+    misfire: parseLabel(labels, optionLabels.misfire),
+    suspend: parseLabel(labels, optionLabels.suspend),
   };
 }
 
@@ -94,7 +95,6 @@ const optionLabels = {
   suspend: suspendScheduleLabel,
 } as const;
 const options: readonly string[] = Object.values(optionLabels);
-export const scheduleLabels: readonly string[] = [scheduleLabel, ...options];
 const expressionPattern = /^(\S+\s+\S+\s+\S+\s+\S+\s+\S+|@(hourly|daily|midnight|weekly|monthly|yearly|annually))$/i;
 
 /** The Cron object is paused and has no callback, so it only computes times. */
@@ -118,19 +118,6 @@ function withExplicitRanges(expression: string): string {
     }),
   );
   return fields.join(" ");
-}
-
-/** The first allowed value is the default. */
-function parseEnumLabel<Word extends string>(
-  labels: Labels,
-  label: string,
-  allowedValues: readonly [Word, ...Word[]],
-): Word {
-  const value = labels[label];
-  if (value === undefined) return allowedValues[0];
-  const match = allowedValues.find((candidate) => candidate === value);
-  if (match === undefined) throw invalid(`label ${label}: '${value}' must be one of ${allowedValues.join(", ")}`);
-  return match;
 }
 
 function hasNextRun(schedule: Cron, subject: string): boolean {

@@ -71,22 +71,22 @@ const invalidCases: readonly InvalidCase[] = [
   {
     what: "an interface name in publish-on",
     labels: { "skein.publish-on": "127.0.0.1,eth1" },
-    text: 'label skein.publish-on: "127.0.0.1,eth1" is not a list of node addresses or subnets such as',
+    text: 'label skein.publish-on: "127.0.0.1,eth1" is not "all" or a list of addresses or subnets such as',
   },
   {
     what: "nftables syntax in publish-on",
     labels: { "skein.publish-on": "10.0.0.1 accept" },
-    text: "is not a list of node addresses",
+    text: 'is not "all" or a list of addresses',
   },
   {
     what: "a /33 subnet in publish-on",
     labels: { "skein.publish-on": "10.0.0.0/33" },
-    text: "is not a list of node addresses",
+    text: 'is not "all" or a list of addresses',
   },
   {
     what: "a non-boolean stopped label",
     labels: { "skein.stopped": "yes" },
-    text: 'label skein.stopped: "yes" is not one of true, false',
+    text: 'label skein.stopped: "yes" is not true or false',
   },
   {
     what: "an invalid rebalance value",

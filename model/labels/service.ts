@@ -1,6 +1,5 @@
-import { parseDurationMs } from "../../base/duration.ts";
-import { times } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { getLabel } from "./table/read.ts";
 
 /*
  * Service labels for settings that Docker's API lacks. The labels are always read from the current service spec, so a
@@ -25,12 +24,12 @@ export interface BackOff {
 const defaultOutageDelayMs = 8_000;
 
 export function parseBackOff(labels: Labels): BackOff {
-  const maxDelayMs = parseDurationMs(labels[labelNames.maxDelay]);
-  const stableAfterMs = parseDurationMs(labels[labelNames.stableAfter]);
+  const maxDelayMs = getLabel(labels, labelNames.maxDelay);
+  const stableAfterMs = getLabel(labels, labelNames.stableAfter);
   return {
-    isOn: !["off", "false"].includes(labels[labelNames.backOff] ?? "on"),
-    maxDelayMs: maxDelayMs ?? times.restartDelayMaxMs,
-    outageDelayMs: maxDelayMs ?? defaultOutageDelayMs,
+    isOn: !["off", "false"].includes(getLabel(labels, labelNames.backOff)),
+    maxDelayMs,
+    outageDelayMs: labelNames.maxDelay in labels ? maxDelayMs : defaultOutageDelayMs,
     ...(stableAfterMs === undefined ? {} : { stableAfterMs }),
   };
 }
@@ -50,9 +49,8 @@ export type NodeLossPolicy =
   | { readonly kind: "fence" };
 
 export function parseNodeLossPolicy(labels: Labels): NodeLossPolicy {
-  const kind = labels[labelNames.onLost];
-  if (kind === "keep" || kind === "fence") return { kind };
-  return { kind: "replace", afterMs: parseDurationMs(labels[labelNames.lostAfter]) ?? 0 };
+  const kind = getLabel(labels, labelNames.onLost);
+  return kind === "replace" ? { kind, afterMs: getLabel(labels, labelNames.lostAfter) } : { kind };
 }
 
 /** Service label: `auto` rebalances the tasks when a node joins or returns. `off` also leaves all replicas on one node. */

@@ -1,4 +1,3 @@
-import { invalid } from "../../base/error.ts";
 import { classifyMount } from "../service/mount-kind.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "../service/spec.ts";
 
@@ -18,14 +17,6 @@ export function hasNodeVolumes({ ContainerSpec }: TaskSpec): boolean {
 /** Returns the names (or name templates) of the task's node-local volumes. */
 export function getNodeVolumeSources({ ContainerSpec }: TaskSpec): readonly string[] {
   return [...new Set((ContainerSpec.Mounts ?? []).filter(isNodeLocal).map(({ Source = "" }) => Source))];
-}
-
-/** Throws INVALID with the name of the offending label. */
-export function validateVolumeAffinity({ Labels }: Pick<ServiceSpec, "Labels">): void {
-  const value = Labels[volumeAffinityLabel];
-  if (value !== undefined && value !== "on" && value !== "off") {
-    throw invalid(`label ${volumeAffinityLabel}: '${value}' must be 'on' or 'off'`);
-  }
 }
 
 export const volumeAffinityLabel = "skein.volume-affinity";

@@ -1,23 +1,14 @@
 import type { ServiceId, TaskId } from "../../base/id.ts";
-import { parseSize } from "../../base/size.ts";
-import type { Labels } from "../cluster/meta.ts";
 
-/** The swarm label that sets how much disk space each node uses for the logs of removed tasks. */
 export const logArchiveSizeLabel = "skein.log-archive-size";
 
 export const logArchiveLimits = {
-  defaultBytes: 512 * 2 ** 20,
   /** The uncompressed size of one task's archive. */
   taskBytesMax: 10 * 2 ** 20,
   taskLinesMax: 50_000,
   filesMax: 5_000,
   retentionMs: 7 * 24 * 3_600_000,
 } as const;
-
-/** Returns undefined if the label is absent or invalid. */
-export function parseLogArchiveSize(labels: Labels): number | undefined {
-  return parseSize(labels[logArchiveSizeLabel] ?? "");
-}
 
 /** Describes the log of a removed task, which the task's node has kept. */
 export interface ArchivedLog {

@@ -67,10 +67,7 @@ export interface NodeSpec {
 }
 
 /** Node label: `now` makes a drain stop all tasks immediately, regardless of service settings. */
-export const drainLabel = "skein.drain";
-
-/** Node label: the disk usage above which unused images are removed, such as `85%`. */
-export const imageLimitLabel = "skein.image-limit";
+const drainLabel = "skein.drain";
 
 /**
  * Engine label with the node's Skein version. Each node reports this label itself.
@@ -82,11 +79,6 @@ export const versionLabel = "skein.version";
  * preference. The node reports this label itself.
  */
 export const apiLabel = "skein.api";
-
-/** Parses a percentage into a fraction. Returns undefined if it is invalid. */
-export function parsePercentage(text: string): number | undefined {
-  return /^([1-9]\d?|100)%$/.test(text) ? Number(text.slice(0, -1)) / 100 : undefined;
-}
 
 /** Returns whether the node's tasks must stop without waiting for their replacements. */
 export function isImmediateDrain({ spec }: Pick<Node, "spec">): boolean {

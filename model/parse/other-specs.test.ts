@@ -100,7 +100,7 @@ describe("nodes", () => {
     [{ Role: "worker", Availability: "gone" }, 'invalid Availability: "gone"'],
     [
       { Role: "worker", Availability: "drain", Labels: { "skein.drain": "soon" } },
-      'rpc error: code = InvalidArgument desc = label skein.drain: invalid value "soon"; the only valid value is "now"',
+      'rpc error: code = InvalidArgument desc = label skein.drain: "soon" is not "now", which is the only value',
     ],
   ])("rejects the invalid node spec %j", (json, text) => {
     expect(captureError(() => parseNodeSpec(json))).toEqual({ http: 400, text });
@@ -199,4 +199,10 @@ describe("swarm spec", () => {
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);
   });
+});
+
+test.each(["image-cache", "log-archive-size", "encryption-port"])("rejects an invalid swarm label skein.%s", (name) => {
+  const spec = parseSwarmSpec({ Labels: { [`skein.${name}`]: "no" } });
+  expect(() => validateSwarmSpec(spec, defaultSwarmSpec)).toThrow(`label skein.${name}: "no" is not`);
+  expect(() => validateSwarmSpec(spec, spec)).not.toThrow();
 });

@@ -55,13 +55,13 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
   [
     "a non-boolean privileged label",
     container({ Labels: { "skein.privileged": "yes" } }),
-    '"yes" must be "true" or "false"',
+    '"yes" is not true or false',
   ],
-  ["an invalid GPU count", container({ Labels: { "skein.gpus": "some" } }), '"some" must be "all" or a number of GPUs'],
+  ["an invalid GPU count", container({ Labels: { "skein.gpus": "some" } }), '"some" is not "all" or a number of GPUs'],
   [
     "another container's PID namespace",
     container({ Labels: { "skein.pid": "container:a" } }),
-    '"container:a" is not host',
+    '"container:a" is not "host"',
   ],
   [
     "an overflowing shm size",
@@ -71,7 +71,7 @@ const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string]
   [
     "an unknown docker-socket value",
     container({ Labels: { "skein.docker-socket": "ours" } }),
-    '"ours" is not engine or view',
+    '"ours" is not one of engine, view',
   ],
   ["a non-numeric shm size", container({ Labels: { "skein.shm-size": "much" } }), '"much" is not a size such as 256m'],
   [

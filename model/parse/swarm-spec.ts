@@ -2,8 +2,8 @@ import { nanosPerMs } from "../../base/clock.ts";
 import { invalid, notImplemented } from "../../base/error.ts";
 import { times } from "../../base/limit.ts";
 import type { SwarmSpec } from "../cluster/cluster.ts";
-import { clusterNameLabel, findClusterNameError } from "../cluster/name.ts";
-import { logArchiveSizeLabel, parseLogArchiveSize } from "../logs/archive.ts";
+import { swarmLabels } from "../labels/table/cluster.ts";
+import { validateValues } from "../labels/table/read.ts";
 import { createCaConfigSchema, defaultCaConfig, validateCaConfig } from "./ca-config.ts";
 import { count, type Field, flag, integer, keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
@@ -19,13 +19,9 @@ const fixedRaftSettings = ["ElectionTick", "HeartbeatTick"] as const;
 export function validateSwarmSpec(spec: SwarmSpec, before: SwarmSpec | undefined): void {
   if (before !== undefined && spec.Name !== before.Name) throw invalid("modification of cluster name is not allowed");
   if (spec.Name !== "default") throw invalid('swarm spec must be named "default"');
-  const displayName = spec.Labels[clusterNameLabel] ?? "";
-  const nameError = findClusterNameError(displayName);
-  if (nameError !== undefined) throw invalid(`invalid label ${clusterNameLabel}: ${nameError}`);
-  const archiveSize = spec.Labels[logArchiveSizeLabel] ?? "";
-  const isNewSize = archiveSize !== "" && archiveSize !== before?.Labels[logArchiveSizeLabel];
-  if (isNewSize && parseLogArchiveSize(spec.Labels) === undefined)
-    throw invalid(`label ${logArchiveSizeLabel}: "${archiveSize}" is not a size such as 512m, or 0 to keep no logs`);
+  // An empty value removes a label, and a stored value must not block other changes.
+  const changed = Object.entries(spec.Labels).filter(([name, value]) => value !== "" && value !== before?.Labels[name]);
+  validateValues(swarmLabels, Object.fromEntries(changed));
   validateCaConfig(spec.CAConfig, before?.CAConfig);
   validateHeartbeat(spec.Dispatcher.HeartbeatPeriod);
   for (const name of fixedRaftSettings) {

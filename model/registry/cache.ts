@@ -1,4 +1,3 @@
-import { invalid } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { BlobDescriptor, ImagePlatform } from "../image/image.ts";
@@ -16,13 +15,6 @@ export const imageCacheLabel = "skein.image-cache";
 
 export function isImageCacheOn(labels: Labels | undefined): boolean {
   return labels?.[imageCacheLabel] !== "false";
-}
-
-/** Throws INVALID if the value of `skein.image-cache` is not a boolean. */
-export function validateImageCacheLabel(labels: Labels): void {
-  const value = labels[imageCacheLabel];
-  if (value === undefined || value === "true" || value === "false") return;
-  throw invalid(`Labels.${imageCacheLabel}: "${value}" must be "true" or "false"`);
 }
 
 /** The JSON payload of the `CacheImage` RPC. `manifests` contains the registry's unmodified manifests, in base64. */

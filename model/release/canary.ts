@@ -1,6 +1,6 @@
-import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { parseLabel } from "../labels/table/read.ts";
 
 /**
  * Service labels for canary and blue-green updates. Such an update starts extra tasks with the new spec, and then waits
@@ -33,46 +33,26 @@ export interface Canary {
   readonly maxErrorRate?: number;
 }
 
-/** The default error rate limit for updates that are promoted automatically. */
-const defaultMaxErrorRate = "5%";
-
 /** Throws INVALID with the name of the offending label. */
 export function parseCanary(labels: Labels): Canary | undefined {
-  const text = labels[canaryLabels.size];
-  if (text === undefined) {
+  const size = parseLabel(labels, canaryLabels.size);
+  if (size === undefined) {
     const unexpectedLabel = Object.values(canaryLabels).find((label) => labels[label] !== undefined);
     if (unexpectedLabel !== undefined)
       throw invalid(`label ${unexpectedLabel} requires the label ${canaryLabels.size}`);
     return undefined;
   }
-  const createInvalidLabelError = (label: string, expected: string) =>
-    invalid(`label ${label}: "${labels[label]}" is not ${expected}`);
-  const [, digits = "0", percent] = /^(\d{1,6})(%)?$/.exec(text) ?? [];
-  const [size, isPercentage] = [Number(digits), percent !== undefined];
-  if (size === 0 || (isPercentage && size > 100))
-    throw createInvalidLabelError(canaryLabels.size, "a number of tasks such as 1, or a percentage from 1% to 100%");
-  const {
-    [canaryLabels.traffic]: traffic = "auto",
-    [canaryLabels.previewRoute]: previewRoute,
-    [canaryLabels.promoteAfter]: promoteAfter,
-    [canaryLabels.maxRestarts]: maxRestarts = "0",
-    [canaryLabels.maxErrorRate]: maxErrorRate = promoteAfter === undefined ? undefined : defaultMaxErrorRate,
-  } = labels;
-  if (traffic !== "auto" && traffic !== "0%") throw createInvalidLabelError(canaryLabels.traffic, "one of auto, 0%");
-  const promoteAfterMs = parseDurationMs(promoteAfter);
-  if (promoteAfter !== undefined && promoteAfterMs === undefined)
-    throw createInvalidLabelError(canaryLabels.promoteAfter, "a duration such as 30s or 10m");
-  if (!/^\d{1,2}$/.test(maxRestarts)) throw createInvalidLabelError(canaryLabels.maxRestarts, "a number from 0 to 99");
-  if (maxErrorRate !== undefined && !/^(100|\d{1,2}(\.\d{1,3})?)%$/.test(maxErrorRate))
-    throw createInvalidLabelError(canaryLabels.maxErrorRate, "a percentage such as 5% or 0.5%");
+  const previewRoute = parseLabel(labels, canaryLabels.previewRoute);
+  const promoteAfterMs = parseLabel(labels, canaryLabels.promoteAfter);
+  const checksRequests = promoteAfterMs !== undefined || canaryLabels.maxErrorRate in labels;
   return {
-    size,
-    isPercentage,
-    receivesTraffic: traffic === "auto",
+    size: size.value,
+    isPercentage: size.isPercentage,
+    receivesTraffic: parseLabel(labels, canaryLabels.traffic) === "auto",
     ...(previewRoute !== undefined && { previewRoute }),
     ...(promoteAfterMs !== undefined && { promoteAfterMs }),
-    maxRestarts: Number(maxRestarts),
-    ...(maxErrorRate !== undefined && { maxErrorRate: Number.parseFloat(maxErrorRate) / 100 }),
+    maxRestarts: parseLabel(labels, canaryLabels.maxRestarts),
+    ...(checksRequests && { maxErrorRate: parseLabel(labels, canaryLabels.maxErrorRate) }),
   };
 }
 

@@ -1,7 +1,6 @@
-import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
-import { parseJsonList, parseShellWords } from "../../base/text/shell-words.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { parseLabel } from "../labels/table/read.ts";
 import type { ServiceSpec, TaskSpec } from "../service/spec.ts";
 
 /** Service labels for the release command. This command runs once with the new image, before any task is replaced. */
@@ -21,43 +20,24 @@ export interface ReleaseCommand {
   readonly waitFor: readonly string[];
 }
 
-const defaultTimeout = "10m";
-
 /** Throws INVALID with the name of the offending label. */
 export function parseReleaseCommand(labels: Labels): ReleaseCommand | undefined {
-  const command = labels[releaseLabels.command];
-  if (command === undefined) {
+  const args = parseLabel(labels, releaseLabels.command);
+  if (args === undefined) {
     const unexpectedLabel = Object.values(releaseLabels).find((label) => labels[label] !== undefined);
     if (unexpectedLabel !== undefined)
       throw invalid(`label ${unexpectedLabel} requires the label ${releaseLabels.command}`);
     return undefined;
   }
-  const args = parseArguments(releaseLabels.command, command);
   if (args.length === 0)
     throw invalid(`label ${releaseLabels.command} is empty; set a command such as "./migrate up", or remove the label`);
-  const { [releaseLabels.entrypoint]: entrypoint, [releaseLabels.timeout]: timeout = defaultTimeout } = labels;
-  const timeoutMs = parseDurationMs(timeout) ?? 0;
-  if (timeoutMs < 1_000)
-    throw invalid(`label ${releaseLabels.timeout}: "${timeout}" is not a duration of at least 1s, such as 30s or 5m`);
+  const entrypoint = parseLabel(labels, releaseLabels.entrypoint);
   return {
     args,
-    ...(entrypoint !== undefined && { entrypoint: parseArguments(releaseLabels.entrypoint, entrypoint) }),
-    timeoutMs,
-    waitFor: parseServiceNames(labels[releaseLabels.waitFor] ?? ""),
+    ...(entrypoint !== undefined && { entrypoint }),
+    timeoutMs: parseLabel(labels, releaseLabels.timeout),
+    waitFor: parseLabel(labels, releaseLabels.waitFor) ?? [],
   };
-}
-
-/** Accepts both forms of a command in a compose file: a string, which is split using shell rules, or a JSON array. */
-function parseArguments(label: string, text: string): readonly string[] {
-  const args = /^\s*\[\s*["\]]/.test(text) ? parseJsonList(text) : parseShellWords(text);
-  if (args !== undefined && !args.some((arg) => arg.includes("\0"))) return args;
-  throw invalid(`label ${label} is not a valid command; check its quotes, or use a JSON list such as ["migrate","up"]`);
-}
-
-function parseServiceNames(text: string): readonly string[] {
-  const names = text.trim() === "" ? [] : text.split(",").map((name) => name.trim());
-  if (names.every((name) => /^[a-z\d][\w.-]*$/i.test(name))) return names;
-  throw invalid(`label ${releaseLabels.waitFor}: "${text}" is not a list of service names such as db,cache`);
 }
 
 /** Whether both specs have the same release command and entrypoint. */

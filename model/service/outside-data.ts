@@ -14,10 +14,6 @@ export interface OutsideData {
 /** Service label: a comma-separated list of container paths whose data backups and moves may leave behind. */
 export const volumeIgnoreLabel = "skein.volume-ignore";
 
-export function isValidVolumeIgnore(value: string): boolean {
-  return splitPaths(value).every((path) => path.startsWith("/"));
-}
-
 /**
  * Removes the entries that the service's `skein.volume-ignore` label accepts. A path in the label must match exactly,
  * so that it never hides a mount that is added below that path later.

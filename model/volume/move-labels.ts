@@ -1,16 +1,14 @@
-import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
 import { getStandbyPolicy } from "../labels/features/standby.ts";
+import { getLabel } from "../labels/table/read.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { getMode } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 
 /** Service label: with `on`, the service's volumes are moved to another node when their node is drained. */
-export const volumeMoveLabel = "skein.volume-move";
+const volumeMoveLabel = "skein.volume-move";
 /** Service label: how long the old copy of a volume is kept after a move. */
-export const volumeMoveKeepLabel = "skein.volume-move-keep";
-
-const defaultRetentionMs = 7 * 24 * 3_600_000;
+const volumeMoveKeepLabel = "skein.volume-move-keep";
 
 /** A service with a standby copy moves by default, because most of its data is already on another node. */
 export function movesVolumesOnDrain({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
@@ -19,7 +17,7 @@ export function movesVolumesOnDrain({ Labels }: Pick<ServiceSpec, "Labels">): bo
 }
 
 export function getOldCopyRetentionMs({ Labels }: Pick<ServiceSpec, "Labels">): number {
-  return parseDurationMs(Labels[volumeMoveKeepLabel]) ?? defaultRetentionMs;
+  return getLabel(Labels, volumeMoveKeepLabel);
 }
 
 /** Throws INVALID if the service has the `skein.volume-move` label, but its volumes could never be moved. */

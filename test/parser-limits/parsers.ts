@@ -23,11 +23,10 @@ import { readRequestKey } from "../../manager/ca/io/request.ts";
 import { parseJoinToken } from "../../manager/ca/join-token.ts";
 import { findContentProblem } from "../../model/http/file-content.ts";
 import { getRouteLabel, routeKeys } from "../../model/http/route.ts";
-import { affinityLabels, validateAffinity } from "../../model/labels/affinity.ts";
-import { autoscaleLabels, validateAutoscale } from "../../model/labels/features/autoscaling.ts";
-import { publishOnLabel } from "../../model/labels/load-balancing.ts";
-import { minAvailableLabel } from "../../model/labels/min-available.ts";
-import { scheduleLabels, validateSchedule } from "../../model/labels/schedule.ts";
+import { validateAffinity } from "../../model/labels/affinity.ts";
+import { validateAutoscale } from "../../model/labels/features/autoscaling.ts";
+import { validateSchedule } from "../../model/labels/schedule.ts";
+import { serviceLabels } from "../../model/labels/table/service.ts";
 import { isImageReference } from "../../model/parse/image-reference.ts";
 import { validateLogDriver } from "../../model/parse/log-driver-check.ts";
 import { validateName } from "../../model/parse/name.ts";
@@ -133,9 +132,7 @@ export const stressCases: readonly StressCase[] = [
   { name: "address", length: limits.stringLengthMax, parse: isIpAddress },
   { name: "name", length: limits.stringLengthMax, parse: validateName },
   { name: "base64", length: longLength, parse: isBase64 },
-  ...[...scheduleLabels, ...affinityLabels, ...autoscaleLabels, publishOnLabel, minAvailableLabel].map(
-    createServiceLabelCase,
-  ),
+  ...Object.keys(serviceLabels).map(createServiceLabelCase),
   ...[...Object.values(releaseLabels), ...Object.values(canaryLabels)].map((label) => ({
     name: `label ${label}`,
     length: limits.labelLengthMax,

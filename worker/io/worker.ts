@@ -9,6 +9,7 @@ import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import { KeyedQueue } from "../../base/io/keyed-queue.ts";
 import { hasHttpRoutePort } from "../../model/http/route-ports.ts";
+import { getDefault } from "../../model/labels/table/read.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import {
@@ -847,7 +848,7 @@ function getEncryptionPhase(assignments: Assignments): string | undefined {
   return self?.kind === "self" ? self.encryption?.phase : undefined;
 }
 /** By default, unused images are removed when usage of the engine's disk exceeds this fraction. */
-const defaultImageDiskLimit = 0.85;
+const defaultImageDiskLimit = getDefault("skein.image-limit");
 
 interface AssignmentDiff {
   /** The new assignments, reusing the old objects for unchanged items. */

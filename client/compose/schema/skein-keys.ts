@@ -1,5 +1,9 @@
 import { accessKeys, routeKeys } from "../../../model/http/route.ts";
-import { checkNames, checkSettings } from "../../../model/labels/checks.ts";
+import { checkNames } from "../../../model/labels/checks.ts";
+import { findDeclaration, listLabelsOf } from "../../../model/labels/table/read.ts";
+import { findRouteSetting } from "../../../model/labels/table/route.ts";
+import { serviceLabels } from "../../../model/labels/table/service.ts";
+import type { Declaration, ValueType } from "../../../model/labels/table/value-types.ts";
 import { findClosestWord } from "../../text/strings.ts";
 import { attempt, childLocation, fail, type Path, type SourceLocation } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
@@ -8,39 +12,26 @@ import { type Parser, parseBooleanWord } from "./parsers.ts";
 type Labels = Readonly<Record<string, string>>;
 type Entries = readonly (readonly [key: string, value: string])[];
 
+const toKey = (label: string): string => label.slice("skein.".length);
+
+const listRouteKeys = (yaml: ValueType<unknown>["yaml"]): readonly string[] =>
+  routeKeys.filter((key) => findRouteSetting(key)?.type.yaml === yaml);
 /** The HTTP route keys that accept a list. The items are joined with commas to form the label's value. */
-export const routeListKeys: readonly string[] = ["host", "redirect-from", "allow", "cors", "forward-auth-headers"];
+export const routeListKeys = listRouteKeys("list");
 /** The HTTP route keys that accept a mapping of headers. The label has one "Name: value" line for each header. */
-export const routeHeaderKeys: readonly string[] = ["response-headers", "request-headers"];
+export const routeHeaderKeys = listRouteKeys("headers");
 
-/** The other keys that accept a list, each with a function that formats the list as a label value. */
-const listFormats = new Map<string, (items: readonly string[]) => string>([
-  ["ready.command", JSON.stringify],
-  ["primary.command", JSON.stringify],
-  ["release.command", JSON.stringify],
-  ["release.entrypoint", JSON.stringify],
-  ["release.wait-for", (names) => names.join(",")],
-]);
+/** Maps each alias to the key of its label. */
+const renamedKeys: ReadonlyMap<string, string> = new Map(
+  Object.entries<Declaration>(serviceLabels).flatMap(([label, { alias }]) => (alias ? [[alias, toKey(label)]] : [])),
+);
 
-/**
- * The compose keys whose label has another name. A YAML key cannot hold both a scalar and a mapping, and `canary` and
- * `standby` already hold the other settings.
- */
-const renamedKeys: ReadonlyMap<string, string> = new Map([
-  ["canary.replicas", "canary"],
-  ["standby.every", "standby"],
-]);
-
-const booleanKeys: readonly string[] = ["schedule.suspend", "stopped", "take-ports"];
-const booleanStrings = ["true", "false"];
-const routeValueCompletions: ReadonlyMap<string, readonly string[]> = new Map([
-  ["tls", ["auto", "internal", "off"]],
-  ["protocol", ["http", "http2", "grpc"]],
-  ["strip-path", booleanStrings],
-  ["sticky", booleanStrings],
-  ["compress", booleanStrings],
-  ["maintenance", booleanStrings],
-]);
+/** Lists the keys that can follow a prefix such as "restart.". */
+function listChildKeys(prefix: string): readonly string[] {
+  const keys = ["http", ...listLabelsOf("skein").map(toKey), ...renamedKeys.keys()];
+  const children = keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
+  return [...new Set(children.map((key) => key.replace(/\..*/, "")))];
+}
 
 /**
  * Flattens a service's `x-skein` section to dotted keys. For example, {restart: {max-delay: 2m}} becomes
@@ -48,21 +39,9 @@ const routeValueCompletions: ReadonlyMap<string, readonly string[]> = new Map([
  */
 export const skeinKeys: Parser<Labels> = (value, location) => {
   if (!isMapping(value)) return fail(location, "must be a mapping such as {restart: {max-delay: 2m}}");
-  location.source.onChoice?.(location.path, "key", ["http", ...checkNames]);
+  location.source.onChoice?.(location.path, "key", listChildKeys(""));
   return Object.fromEntries(flattenKeys(value, "", location));
 };
-
-/** The route options that the value `off` removes. An empty value is an error, so an unset variable opens no route. */
-const removableKeys: readonly string[] = [
-  "allow",
-  "auth",
-  "cors",
-  "error-page",
-  "forward-auth",
-  "max-body",
-  "rate-limit",
-  "redirect-from",
-];
 
 interface ServiceKeys {
   readonly "x-skein"?: Labels;
@@ -87,7 +66,7 @@ function isDisabled(key: string, keys: Labels): boolean {
 }
 
 export function isRemovableOption(key: string): boolean {
-  return removableKeys.includes(splitRouteKey(key)?.setting ?? "");
+  return findRouteSetting(splitRouteKey(key)?.setting ?? "")?.isRemovable === true;
 }
 
 /** Returns the flattened keys that are at or below a path in `x-skein`. */
@@ -120,17 +99,28 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   if (key === "http" || (setting !== undefined && isMapping(value))) return flattenRoute(value, key, location);
   if (setting !== undefined) return [[key, parseRouteValue(value, setting, location)]];
   if (checkNames.some((name) => name === key)) return flattenCheck(value, key, location);
-  if (isMapping(value)) return flattenKeys(value, `${key}.`, location);
-  if (key === "backup.volumes" && Array.isArray(value) && value.every(isScalar)) return [[key, value.join(",")]];
-  const renamed = renamedKeys.get(key);
-  if (renamed !== undefined && isScalar(value)) return [[renamed, String(value)]];
-  if (booleanKeys.includes(key) && isScalar(value)) return [[key, formatBoolean(value)]];
-  const formatList = listFormats.get(key);
-  if (formatList !== undefined && Array.isArray(value))
-    return value.every(isScalar)
-      ? [[key, formatList(value.map(String))]]
-      : fail(location, "must be a string or a list of strings");
-  return isScalar(value) ? [[key, String(value)]] : fail(location, "must be a string, a number or a mapping");
+  if (isMapping(value)) {
+    location.source.onChoice?.(location.path, "key", listChildKeys(`${key}.`));
+    return flattenKeys(value, `${key}.`, location);
+  }
+  const labelKey = renamedKeys.get(key) ?? key;
+  const type = findDeclaration(serviceLabels, `skein.${labelKey}`)?.type;
+  return [[labelKey, formatValue(value, type, location) ?? fail(location, "must be a string, a number or a mapping")]];
+}
+
+/** Returns undefined if the type has no YAML form that fits the value. */
+function formatValue(
+  value: unknown,
+  type: ValueType<unknown> | undefined,
+  location: SourceLocation,
+): string | undefined {
+  const { yaml, choices = [] } = type ?? {};
+  location.source.onChoice?.(location.path, "value", choices);
+  // Any value that is not a boolean is left for the label's validator.
+  if (isScalar(value)) return String((yaml === "boolean" ? parseBooleanWord(String(value)) : undefined) ?? value);
+  if (yaml !== "list" && yaml !== "arguments") return undefined;
+  if (!Array.isArray(value) || !value.every(isScalar)) return fail(location, "must be a string or a list of strings");
+  return yaml === "list" ? value.join(",") : JSON.stringify(value.map(String));
 }
 
 function flattenRoute(value: unknown, key: string, location: SourceLocation): Entries {
@@ -141,6 +131,7 @@ function flattenRoute(value: unknown, key: string, location: SourceLocation): En
 }
 
 function flattenCheck(value: unknown, key: string, location: SourceLocation): Entries {
+  const checkSettings = listChildKeys(`${key}.`);
   location.source.onChoice?.(location.path, "key", checkSettings);
   if (!hasSettings(value, location))
     return fail(location, `must be a mapping such as {http: ":8080/${key}"}, {tcp: 5432} or {command: ./check}`);
@@ -168,18 +159,13 @@ const publicEndpointPattern = /\/(ping|healthz?|healthcheck|readyz?|livez?|metri
 
 function parseRouteValue(value: unknown, setting: string, location: SourceLocation): string {
   requireKnownKey(setting, routeKeys, location);
-  location.source.onChoice?.(location.path, "value", routeValueCompletions.get(setting) ?? []);
-  if (routeValueCompletions.get(setting) === booleanStrings && isScalar(value)) return formatBoolean(value);
   if (setting === "forward-auth" && isScalar(value) && publicEndpointPattern.test(String(value)))
     fail(
       location,
       `${value} probably responds with status 200 to every client, which leaves the route public: use the path that checks the session, such as /oauth2/auth`,
     );
-  if (isScalar(value)) return String(value);
-  if (routeHeaderKeys.includes(setting)) return fail(location, "must be a mapping such as {X-Frame-Options: DENY}");
-  if (!routeListKeys.includes(setting)) return fail(location, "must be a single value");
-  if (Array.isArray(value) && value.every(isScalar)) return value.join(",");
-  return fail(location, "must be a string or a list of strings");
+  const expected = routeHeaderKeys.includes(setting) ? "a mapping such as {X-Frame-Options: DENY}" : "a single value";
+  return formatValue(value, findRouteSetting(setting)?.type, location) ?? fail(location, `must be ${expected}`);
 }
 
 /** A mapping with a host and a port is a route that has the name of a header key. */
@@ -195,11 +181,6 @@ function formatHeaders(headers: object, location: SourceLocation): string {
     return `${name}: ${text}`.trimEnd();
   });
   return lines.join("\n");
-}
-
-/** Leaves any other value for the label's validator. */
-function formatBoolean(value: unknown): string {
-  return String(parseBooleanWord(String(value)) ?? value);
 }
 
 function isScalar(value: unknown): boolean {

@@ -4,7 +4,6 @@ import { stateFormat } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult, SeedCommand } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
-import { validateImageCacheLabel } from "../../../model/registry/cache.ts";
 import { chooseMeshPool } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway, type SubnetRequest } from "../../../overlay-net/ipam/subnet.ts";
 import { ingressVni } from "../../../overlay-net/ipam/vni.ts";
@@ -25,7 +24,6 @@ export function seedCluster(draft: Draft, command: SeedCommand, context: Context
   if (draft.cluster() !== undefined) throw new SkeinError("ALREADY_IN_SWARM", {});
   const { clusterId, spec, rootCa, joinTokens, defaultAddressPool, subnetSize, dataPathPort, node } = command;
   const { unlockKey } = command;
-  validateImageCacheLabel(spec.Labels);
   const meta = newMeta(context.now);
   const hostNetworks = node.description?.networks ?? [];
   const meshPool = chooseMeshPool(hostNetworks);
@@ -73,7 +71,6 @@ export function updateCluster(
     ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) }
     : {};
   const spec = { ...command.spec, Labels: keepOmittedSettings(command.spec.Labels, cluster.spec.Labels) };
-  validateImageCacheLabel(spec.Labels);
   const { markKey } = command;
   const changed = withoutRevokedTokens(
     {

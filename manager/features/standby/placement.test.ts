@@ -231,7 +231,7 @@ test("alerts when no node is suitable", () => {
 });
 
 test.each([
-  [["volume=data:/data", "skein.standby=5s"], "an interval from 10s to 24h"],
+  [["volume=data:/data", "skein.standby=5s"], "a duration from 10s to 24h"],
   [["volume=data:/data", "skein.standby=1m", "skein.standby.max-age=1m"], "at least twice the interval"],
   [["volume=data:/data", "skein.standby.max-pause=2s"], "requires the label skein.standby"],
 ])("rejects the labels %j", (options, message) => {

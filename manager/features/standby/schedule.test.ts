@@ -192,7 +192,7 @@ test("requires a margin only after a pause has failed", () => {
 
 test.each([
   ["skein.standby.mode=live", "requires the label skein.standby"],
-  ["skein.standby=1m skein.standby.mode=fast", '"fast" is not "pause" or "live"'],
+  ["skein.standby=1m skein.standby.mode=fast", '"fast" is not one of pause, live'],
   ["skein.standby=1m skein.standby.mode=live skein.standby.max-pause=5s", "applies only to the pause mode"],
 ])("rejects %s", (labels, message) => {
   const create = () => {

@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
-import { pauseLimitsMs, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
+import { longestPauseMs, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import type { PauseOverrun, Standby } from "../../../model/volume/standby.ts";
 import type { RefreshResult } from "../../volume/standby-transitions.ts";
@@ -53,7 +53,7 @@ export function describeOverrun({ maxPauseMs, neededMs }: PauseOverrun): string 
       ? `a refresh would pause the task for about ${formatWaitTime(neededMs)}, which exceeds ${limit}, so the task was not paused`
       : `a refresh could not copy the busy files within ${limit}, so further pauses are postponed`;
   // The next estimate may be higher, so a limit just above this estimate would fail again.
-  const suggestedMs = Math.min(2 * Math.ceil(neededMs / 1_000) * 1_000, pauseLimitsMs.max);
+  const suggestedMs = Math.min(2 * Math.ceil(neededMs / 1_000) * 1_000, longestPauseMs);
   const raise = suggestedMs > neededMs ? `raise that limit to ${formatWaitTime(suggestedMs)}, ` : "";
   return `${cause}: ${raise}back up dumps with skein.backup.command instead, run the database as members that replicate, or move Docker's volumes to XFS or btrfs if they are on ext4; for files that need no common moment, set skein.standby.mode=live`;
 }

@@ -1,24 +1,19 @@
 import type { Instant } from "../../../base/clock.ts";
-import { parseDurationMs } from "../../../base/duration.ts";
 import { invalid } from "../../../base/error.ts";
-import { limits } from "../../../base/limit.ts";
-import type { Labels } from "../../cluster/meta.ts";
 import { type ConfiguredService, getMode, type Service } from "../../service/service.ts";
 import type { ServiceSpec } from "../../service/spec.ts";
-import type { LabelGroup } from "../registry.ts";
+import { getLabel, listLabelsOf } from "../table/read.ts";
 
 /** Service label that sets the autoscaler's replica range, such as `2..10`. */
 const autoscaleLabel = "skein.autoscale";
-const cpuLabel = "skein.autoscale.cpu";
-const settleLabel = "skein.autoscale.settle";
-export const autoscaleLabels: readonly string[] = [autoscaleLabel, cpuLabel, settleLabel];
+const autoscaleLabels = listLabelsOf(autoscaleLabel);
 
 /** A service's autoscaling settings. */
 export interface Autoscale {
   readonly min: number;
   readonly max: number;
   /**
-   * The target CPU usage per task, as a fraction. Defaults to 0.8. The fraction is relative to the task's CPU
+   * The target CPU usage per task, as a fraction. The fraction is relative to the task's CPU
    * reservation, its CPU limit, or one core.
    */
   readonly cpu: number;
@@ -41,10 +36,14 @@ export interface ScaleState {
 
 /** Returns undefined if the service is not autoscaled. */
 export function parseAutoscale({ Labels }: Pick<ServiceSpec, "Labels">): Autoscale | undefined {
-  const range = parseRange(Labels);
-  if (range === undefined) return undefined;
-  const cpu = Number((Labels[cpuLabel] ?? "80%").replace("%", "")) / 100;
-  return { ...range, cpu, settleMs: parseDurationMs(Labels[settleLabel]) ?? 300_000 };
+  const range = getLabel(Labels, autoscaleLabel);
+  return (
+    range && {
+      ...range,
+      cpu: getLabel(Labels, "skein.autoscale.cpu"),
+      settleMs: getLabel(Labels, "skein.autoscale.settle"),
+    }
+  );
 }
 
 /** Throws INVALID with the name of the offending label. */
@@ -54,16 +53,8 @@ export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): v
   if (getMode(spec.Mode).kind !== "replicated") {
     throw invalid(`label ${label}: only replicated services can be autoscaled; remove the label`);
   }
-  const { [autoscaleLabel]: range, [cpuLabel]: cpu = "80%", [settleLabel]: settle = "5m" } = spec.Labels;
-  if (range === undefined) throw invalid(`label ${label}=${value} requires the label ${autoscaleLabel}, such as 2..10`);
-  if (parseRange(spec.Labels) === undefined) {
-    throw invalid(
-      `label ${autoscaleLabel}: "${range}" is not a valid replica range; use values from 1 to ${limits.serviceTasksMax}, such as 2..10`,
-    );
-  }
-  if (!/^[1-9]\d{0,3}%$/.test(cpu)) throw invalid(`label ${cpuLabel}: "${cpu}" is not a percentage such as 80%`);
-  if (parseDurationMs(settle) === undefined)
-    throw invalid(`label ${settleLabel}: "${settle}" is not a duration such as 5m`);
+  if (!(autoscaleLabel in spec.Labels))
+    throw invalid(`label ${label}=${value} requires the label ${autoscaleLabel}, such as 2..10`);
 }
 
 /**
@@ -129,11 +120,3 @@ function clampUnlessZero(replicas: number, range: Autoscale): number {
 export function clamp(replicas: number, { min, max }: Pick<Autoscale, "min" | "max">): number {
   return Math.min(Math.max(replicas, min), max);
 }
-
-function parseRange(labels: Labels): Pick<Autoscale, "min" | "max"> | undefined {
-  const [, first, last] = /^([1-9]\d*)\.\.([1-9]\d*)$/.exec(labels[autoscaleLabel] ?? "") ?? [];
-  const [min, max] = [Number(first), Number(last)];
-  return min <= max && max <= limits.serviceTasksMax ? { min, max } : undefined;
-}
-
-export const labelGroup: LabelGroup = { names: autoscaleLabels, validate: validateAutoscale };

@@ -1,17 +1,18 @@
 import type { Instant } from "../../../base/clock.ts";
-import { parseDurationMs } from "../../../base/duration.ts";
 import { invalid } from "../../../base/error.ts";
 import type { BackupMode } from "../../backup/api.ts";
 import { type DumpPreset, dumpPresets } from "../../backup/dump-presets.ts";
-import { parseRetention, type Retention } from "../../backup/retention.ts";
+import type { Retention } from "../../backup/retention.ts";
 import type { Labels } from "../../cluster/meta.ts";
 import { getMode, type SharedSpec } from "../../service/service.ts";
 import type { ServiceSpec } from "../../service/spec.ts";
 import { isHostPath, listSpecMounts, normalizePath } from "../../volume/data-mount.ts";
 import { stackLabel } from "../affinity.ts";
 import { probeLabels } from "../checks.ts";
-import type { LabelGroup } from "../registry.ts";
 import { type Cron, getNextRun, validateCron } from "../schedule.ts";
+import { getDefault, parseLabel } from "../table/read.ts";
+import { serviceLabels } from "../table/service.ts";
+import { repositoryNamePattern } from "../table/service-values.ts";
 import { volumeAffinityLabel } from "../volume-affinity.ts";
 
 /** A service's backup settings: its labels, and the defaults for the missing labels. */
@@ -56,28 +57,20 @@ export const backupLabel = {
 } as const;
 export const backupLabels: readonly string[] = Object.values(backupLabel);
 
-const minuteMs = 60_000;
-const hourMs = 60 * minuteMs;
-export const defaultRunTimeoutMs = 12 * hourMs;
-export const defaultMaxDowntimeMs = 5 * minuteMs;
+const hourMs = 3_600_000;
+export const defaultRunTimeoutMs = getDefault(backupLabel.timeout);
+export const defaultMaxDowntimeMs = getDefault(backupLabel.maxDowntime);
 /** Half of the time after which clients commonly time out. */
 export const defaultScheduledPauseMs = 15_000;
-export const defaultSchedule = "@daily";
-const defaultVerifySchedule = "@weekly";
-/**
- * The upper limit for durations in backup labels. Nodes use these durations in timers, and a timer overflows above 24
- * days.
- */
-const maxDurationMs = 7 * 24 * hourMs;
+export const defaultSchedule = serviceLabels[backupLabel.schedule].default;
 /**
  * The replica count is limited because each replica has its own backup runs, which take up space in the cluster state.
  */
 const maxReplicas = 100;
-const backupModes: readonly BackupMode[] = ["pause", "stop", "live", "command"];
 
 /** Whether the name is safe to use both as a directory name in a repository path and as an unquoted shell argument. */
 export function isSafeRepositoryName(name: string): boolean {
-  return /^[a-zA-Z0-9][\w.-]{0,62}$/.test(name);
+  return repositoryNamePattern.test(name);
 }
 
 export function isBackupOff(labels: Labels): boolean {
@@ -95,33 +88,27 @@ export function hasBackupSettings(labels: Labels): boolean {
  */
 export function parseBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
   const { Labels: labels } = spec;
-  if (isBackupOff(labels)) return undefined;
-  if (backupLabel.off in labels)
-    throw invalid(`label ${backupLabel.off}: the only value is "off", because backups are on by default`);
+  if (parseLabel(labels, backupLabel.off) === "off") return undefined;
   const firstLabel = backupLabels.find((label) => label in labels);
   if (firstLabel !== undefined) requireEligibleService(spec, `label ${firstLabel}`);
   else if (findIneligibility(spec) !== undefined) return undefined;
-  const target = labels[backupLabel.to];
-  if (target !== undefined && !isSafeRepositoryName(target))
-    throw invalid(`label ${backupLabel.to}: "${target}" is not the name of a backup target`);
-  const schedule = parseCron(labels, backupLabel.schedule, defaultSchedule);
-  const verify = parseCron(labels, backupLabel.verify, defaultVerifySchedule);
+  const target = parseLabel(labels, backupLabel.to);
+  const [schedule, verify] = [parseCron(labels, backupLabel.schedule), parseCron(labels, backupLabel.verify)];
   if (backupLabel.timezone in labels && (schedule ?? verify) === undefined)
     throw invalid(`label ${backupLabel.timezone} has no effect, because both schedules are off: remove it`);
-  const maxDowntimeMs = parseDuration(labels, backupLabel.maxDowntime, maxDurationMs);
-  const keep = labels[backupLabel.keep];
-  const maxAgeMs = parseDuration(labels, backupLabel.maxAge, Number.POSITIVE_INFINITY);
+  const maxDowntimeMs = parseLabel(labels, backupLabel.maxDowntime);
+  const isPauseChosen = backupLabel.maxDowntime in labels || backupLabel.schedule in labels;
+  const maxAgeMs = parseLabel(labels, backupLabel.maxAge);
   return {
     ...(target !== undefined && { target }),
     ...parseCommands(labels),
     sources: parseSources(spec),
-    maxDowntimeMs: maxDowntimeMs ?? defaultMaxDowntimeMs,
-    maxScheduledPauseMs:
-      maxDowntimeMs ?? (backupLabel.schedule in labels ? defaultMaxDowntimeMs : defaultScheduledPauseMs),
-    timeoutMs: parseDuration(labels, backupLabel.timeout, maxDurationMs) ?? defaultRunTimeoutMs,
+    maxDowntimeMs,
+    maxScheduledPauseMs: isPauseChosen ? maxDowntimeMs : defaultScheduledPauseMs,
+    timeoutMs: parseLabel(labels, backupLabel.timeout),
     ...(schedule && { schedule }),
     ...(verify && { verify }),
-    ...(keep !== undefined && { keep: parseRetention(keep, `label ${backupLabel.keep}`) }),
+    ...(backupLabel.keep in labels && { keep: parseLabel(labels, backupLabel.keep) }),
     ...(maxAgeMs !== undefined && { maxAgeMs }),
   };
 }
@@ -197,10 +184,9 @@ export function getDumpCommand(labels: Labels): string | undefined {
 }
 
 function parsePreset(labels: Labels): DumpPreset | undefined {
-  const name = labels[backupLabel.dump];
-  if (name === undefined) return undefined;
-  const [preset, subject] = [dumpPresets.get(name), `label ${backupLabel.dump}`];
-  if (preset === undefined) throw invalid(`${subject}: "${name}" is not one of ${[...dumpPresets.keys()].join(", ")}`);
+  const preset = dumpPresets.get(parseLabel(labels, backupLabel.dump) ?? "");
+  if (preset === undefined) return undefined;
+  const subject = `label ${backupLabel.dump}`;
   if (backupLabel.command in labels) throw invalid(`${subject} cannot be combined with ${backupLabel.command}`);
   // A preset's restore drops all databases first, which is safe only in a scratch container.
   if (probeLabels.some((label) => label.includes(".primary.") && label in labels))
@@ -210,26 +196,16 @@ function parsePreset(labels: Labels): DumpPreset | undefined {
 
 function parseCommands(labels: Labels): BackupCommandSettings {
   const preset = parsePreset(labels);
-  const [, ownRestoreCommand, ownVerifyCommand] = [
-    backupLabel.command,
-    backupLabel.restoreCommand,
-    backupLabel.verifyCommand,
-  ].map((label) => {
-    if (labels[label]?.trim() === "" || labels[label]?.includes("\0") === true)
-      throw invalid(`label ${label} must be a shell command`);
-    return labels[label];
-  });
+  const ownRestoreCommand = parseLabel(labels, backupLabel.restoreCommand);
+  const ownVerifyCommand = parseLabel(labels, backupLabel.verifyCommand);
   const withPrelude = (script: string | undefined): string | undefined =>
     preset === undefined || script === undefined ? script : `${preset.prelude}\n${script}`;
-  const command = getDumpCommand(labels);
+  const command = parseLabel(labels, backupLabel.command) ?? getDumpCommand(labels);
   const restoreCommand = withPrelude(ownRestoreCommand ?? preset?.restore);
   const trialCommand = withPrelude(ownVerifyCommand);
   // Dumping the restored database again reads every row.
   const verifyCommand = trialCommand ?? withPrelude(preset && `{ ${preset.dump}\n} >/dev/null`);
-  const requestedMode = labels[backupLabel.mode] ?? (command === undefined ? "pause" : "command");
-  const mode = backupModes.find((candidate) => candidate === requestedMode);
-  if (mode === undefined)
-    throw invalid(`label ${backupLabel.mode}: "${requestedMode}" is not one of ${backupModes.join(", ")}`);
+  const mode = command === undefined || backupLabel.mode in labels ? parseLabel(labels, backupLabel.mode) : "command";
   if (mode === "command" && command === undefined)
     throw invalid(`label ${backupLabel.mode}: the value "command" requires the label ${backupLabel.command}`);
   if (mode !== "command" && command !== undefined)
@@ -256,7 +232,7 @@ function parseCommands(labels: Labels): BackupCommandSettings {
 function parseSources({ Labels: labels, TaskTemplate }: ServiceSpec): readonly string[] {
   const mounts = listSpecMounts(TaskTemplate, labels);
   const sources = [...new Set(mounts.map(({ name }) => name))];
-  const names = labels[backupLabel.volumes]?.split(",").map((name) => name.trim());
+  const names = parseLabel(labels, backupLabel.volumes);
   const selectedSources = names?.map((name) => {
     if (name.startsWith("/"))
       return mounts.find(({ target }) => target === normalizePath(name))?.name ?? normalizePath(name);
@@ -292,23 +268,12 @@ export function findUnmatchedSource(spec: ServiceSpec, volumes: readonly Mounted
   );
 }
 
-function parseCron(labels: Labels, label: string, defaultExpression: string): Cron | undefined {
-  const expression = labels[label]?.trim() ?? defaultExpression;
+function parseCron(labels: Labels, label: typeof backupLabel.schedule | typeof backupLabel.verify): Cron | undefined {
+  const expression = parseLabel(labels, label).trim();
   if (expression === "off") return undefined;
-  const cron = { expression, timezone: labels[backupLabel.timezone] ?? "UTC" };
+  const cron = { expression, timezone: parseLabel(labels, backupLabel.timezone) };
   // Every service has the default schedules, and a validation is slow.
   if (label in labels || backupLabel.timezone in labels)
     validateCron(cron, `label ${label}`, `label ${backupLabel.timezone}`);
   return cron;
 }
-
-function parseDuration(labels: Labels, label: string, maxMs: number): number | undefined {
-  if (labels[label] === undefined) return undefined;
-  const ms = parseDurationMs(labels[label]);
-  if (ms === undefined || ms < 1_000)
-    throw invalid(`label ${label}: "${labels[label]}" is not a duration of at least 1s, such as 5m or 36h`);
-  if (ms > maxMs) throw invalid(`label ${label} must be at most ${maxMs / hourMs}h`);
-  return Math.round(ms);
-}
-
-export const labelGroup: LabelGroup = { names: backupLabels, validate: parseBackupPolicy };

@@ -86,7 +86,7 @@ test("evicts from the largest stack, even if it spreads its logs over many servi
 });
 
 test("limits the number and the age of archives", () => {
-  const { filesMax, defaultBytes: budget, retentionMs } = logArchiveLimits;
+  const [{ filesMax, retentionMs }, budget] = [logArchiveLimits, 512 * 2 ** 20];
   const archives = createArchives(filesMax + 10, 1, "shop");
   expect(selectEvictions(archives, { budget, now: 0 }).slice(0, 10)).toEqual(archives.slice(0, 10));
   expect(selectEvictions(archives.slice(0, 5), { budget, now: retentionMs + 2 })).toEqual(archives.slice(0, 2));

@@ -2,7 +2,8 @@ import { rm } from "node:fs/promises";
 import { getErrorMessage } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { logArchiveLimits, matchesArchiveFilter } from "../../../model/logs/archive.ts";
+import { getDefault } from "../../../model/labels/table/read.ts";
+import { matchesArchiveFilter } from "../../../model/logs/archive.ts";
 import type { DaemonLogReply, DaemonLogRequest } from "../../../model/logs/daemon-log.ts";
 import { daemonLogQuery, healthOutputQuery, logArchiveQuery } from "../../../model/parse/node-queries.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
@@ -28,7 +29,7 @@ export function createLogsFeature(host: FeatureHost, options: LogsOptions): Work
   };
   const getBudget = (): number | undefined => {
     const self = getSelf();
-    return self && (self.logArchiveBytes ?? logArchiveLimits.defaultBytes);
+    return self && (self.logArchiveBytes ?? getDefault("skein.log-archive-size"));
   };
   const getPreviewIds = (): readonly string[] | undefined => getSelf()?.previewIds;
   const archive = new LogArchive({ directory, nodeId, engine, clock, log, signal, getBudget, getPreviewIds });

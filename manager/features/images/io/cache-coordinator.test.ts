@@ -142,7 +142,6 @@ test("keeps the cached image of a service until the cache is turned off", async 
     const Labels = { "skein.image-cache": value };
     return leader.mustRun({ kind: "updateCluster", version: meta.version, spec: { ...spec, Labels } });
   };
-  expect(() => setCache("no")).toThrow('Labels.skein.image-cache: "no" must be "true" or "false"');
   setCache("false");
   expect(findGarbage(leader.state, leader.now).images).toMatchObject([{ id: index.digest, owners: [] }]);
 });
