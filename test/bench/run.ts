@@ -7,6 +7,11 @@ import { createStepPrinter } from "../../deploy/tools/steps.ts";
 import { lab, root } from "../e2e/harness/cluster.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
+import { measureBackups } from "./daily/backups.ts";
+import { compareBuilders, compareDeploys } from "./daily/deploys.ts";
+import { logReads } from "./daily/logs.ts";
+import { measureMemoryPerTask } from "./daily/memory.ts";
+import { engineStreams } from "./daily/streams.ts";
 import { selectDatabaseCases } from "./database/cases.ts";
 import { databaseRequirements, runDatabase } from "./database/main.ts";
 import { delivery } from "./delivery.ts";
@@ -32,7 +37,7 @@ import { volumeMoves } from "./volumes.ts";
 /*
  * `npm run bench` measures the results in docs/internals/benchmarks.md on a lab of three managers and two workers.
  * Absolute values depend on the host, so only ratios within a run are meaningful. There are no pass or fail thresholds.
- * Arguments select benchmarks by name: `-- loss`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm and
+ * Arguments select benchmarks by name: `-- loss`, `-- daily`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm and
  * other proxies also accept `rounds=5`. `commit=ID` adds the proxy of an earlier commit to "ingress: requests".
  * `-- failures [SCENARIO…] [only=skein|swarm]` runs the failure scenarios instead, which create their own labs.
  * `-- one-server [CASE…]` compares a single server with plain containers.
@@ -60,11 +65,15 @@ const rounds = Number(words.find((arg) => arg.startsWith("rounds="))?.slice("rou
 const commits = words.filter((arg) => arg.startsWith("commit=")).map((arg) => arg.slice("commit=".length));
 const skeinBenchmarks: Benchmarks = [
   ["idle cost", idleCost],
+  ["daily: memory per task", measureMemoryPerTask],
   ["creates per second", createsPerSecond],
   ["reads per second", readsPerSecond],
   ["time to running", timeToRunning],
   ["large stack", measureStackScaling],
   ["previews", measurePreviews],
+  ["daily: streams", engineStreams],
+  ["daily: logs", logReads()],
+  ["daily: backups", measureBackups],
   ["leader loss", leaderLoss],
   ["worker loss", workerLoss],
   ["programs", countProcesses],
@@ -85,9 +94,15 @@ const comparisonBenchmarks: Benchmarks = [
 ];
 /** The reference for a volume move is rsync, so this part of `-- swarm` runs last, without the Docker Swarm lab. */
 const finalBenchmarks: Benchmarks = [["swarm: volumes", volumeMoves(words)]];
+/** Each of these benchmarks creates its own lab. */
+const deployBenchmarks: Benchmarks = [
+  ["daily: deploys", () => compareDeploys(images)],
+  ["daily: builders", () => compareBuilders(images)],
+];
+const sharedLabBenchmarks: Benchmarks = [...skeinBenchmarks, ...comparisonBenchmarks, ...finalBenchmarks];
 if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a positive integer, for example rounds=3");
 for (const arg of selected) {
-  const names = [...skeinBenchmarks, ...comparisonBenchmarks, ...finalBenchmarks].map(([name]) => name);
+  const names = [...sharedLabBenchmarks, ...deployBenchmarks].map(([name]) => name);
   if (!names.some((name) => name.includes(arg)))
     exitWithError(
       `no benchmark name contains "${arg}"; available: ${names.join("; ")}; failures; one-server; database`,
@@ -105,10 +120,15 @@ if (oneServerCases !== undefined)
   process.exitCode = (await runOneServer(oneServerCases, steps).finally(downAll)) ? 0 : 1;
 else if (databaseCases !== undefined)
   process.exitCode = (await runDatabase(databaseCases, steps).finally(downAll)) ? 0 : 1;
-else if (failureRuns === undefined) await runInSharedLab().finally(downAll);
+else if (failureRuns === undefined) await runSelected().finally(downAll);
 else if (!(await runFailures(failureRuns, images, steps))) process.exitCode = 1;
 
-async function runInSharedLab(): Promise<void> {
+async function runSelected(): Promise<void> {
+  const rows = sharedLabBenchmarks.some(isBenchmarkSelected) ? await runInSharedLab().finally(downAll) : [];
+  print([...rows, ...(await runAll(deployBenchmarks.filter(isBenchmarkSelected)))]);
+}
+
+async function runInSharedLab(): Promise<readonly Row[]> {
   await lab.up({ managers: 3, workers: 2, agents: true, images, steps });
   const rows = [...(await runAll(skeinBenchmarks.filter(isBenchmarkSelected)))];
   const comparisons = comparisonBenchmarks.filter(isBenchmarkSelected);
@@ -117,14 +137,15 @@ async function runInSharedLab(): Promise<void> {
   rows.push(...(await runAll(comparisons)));
   await swarmCluster.lab.down();
   rows.push(...(await runAll(finalBenchmarks.filter(isBenchmarkSelected))));
-  print(rows);
+  return rows;
 }
 
 function listRequirements() {
   if (oneServerCases !== undefined) return oneServerRequirements;
   if (databaseCases !== undefined) return databaseRequirements;
   if (failureRuns !== undefined) return failureRequirements;
-  return [requirements.curl, requirements.h2load, requirements.registry, requirements.restic, requirements.rsync];
+  const { curl, h2load, registry, restic, rsync, ssh, sshd } = requirements;
+  return [curl, h2load, registry, restic, rsync, ssh, sshd];
 }
 
 /** Parses the other arguments if `name` is among them. */
