@@ -9,8 +9,9 @@
  * connection. `tcp-response` rules run for each delivery, before HAProxy handles a failure. On the second delivery, they
  * wait for the response. If there is none, a Lua action responds before HAProxy can repeat the request again.
  *
- * A GET or HEAD request therefore does not need the filter. One converter selects the requests that need it, and another
- * converter switches it off as soon as the request has a response. See `lua/request-filter.lua`.
+ * A GET or HEAD request therefore needs the filter only after that action, to end the request. One converter selects the
+ * other requests, and another converter switches the filter off as soon as the request has a response. See
+ * `lua/request-filter.lua`.
  *
  * Before version 2.8, HAProxy ends an HTTP/2 stream normally even if the task has truncated the response. The filter
  * therefore watches a body that does not arrive together with its headers, and resets the stream if the body is cut off.

@@ -45,10 +45,6 @@ core.register_action("start_last_delivery", { "tcp-res" }, function(txn)
   log_failure(txn, txn:get_var("txn.first_slot"), 502)
 end)
 
-core.register_action("handle_no_response", { "tcp-res" }, function(txn)
-  if not has_client_left(txn.req) then respond(txn) end
-end)
-
 local function check_response(self, txn, channel)
   local has_response = txn:get_var("txn.has_response") or txn:get_var("txn.has_failed")
   if not has_response and not channel:is_resp() then return filter.CONTINUE end
@@ -60,6 +56,13 @@ local function check_response(self, txn, channel)
   if not channel:may_recv() and txn.f:res_len() == 0 then respond(txn) end
   return filter.CONTINUE
 end
+
+core.register_action("handle_no_response", { "tcp-res" }, function(txn)
+  if has_client_left(txn.req) then return end
+  -- Only the filter can end the request. HAProxy 2.4 has no filters.
+  if use_filter then use_filter().end_analyze = check_response end
+  respond(txn)
+end)
 
 local function reset_stream(self, txn, channel)
   if not channel:is_resp() then return filter.CONTINUE end

@@ -11,7 +11,7 @@ if not core.register_filter then return end
 local instances = setmetatable({}, { __mode = "k" })
 local get_request = coroutine.running
 
--- Returns the filter of the current request. The first call must precede the selection of the backend.
+-- Returns the filter of the current request.
 function use_filter()
   local request = get_request()
   local instance = instances[request] or {}
@@ -34,9 +34,8 @@ end
 
 local Filter = { id = "request", flags = filter.FLT_CFG_FL_HTX }
 
-function Filter.new()
-  return instances[get_request()]
-end
+-- Every request needs an instance, because no-response.lua may add a callback when the request fails.
+Filter.new = use_filter
 
 -- HAProxy looks up a callback in the instance only if the class has that callback.
 for _, name in ipairs({ "http_headers", "http_payload", "http_end", "end_analyze" }) do
