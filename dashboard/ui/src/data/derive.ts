@@ -67,10 +67,12 @@ export function getClusterName(cluster: Cluster): string {
 }
 
 export function getClusterHealth(cluster: Cluster): { readonly tone: Tone; readonly label: string } {
-  const { problems, leaderless, disconnectedSince } = cluster;
+  const { problems, leaderless, disconnectedSince, managers } = cluster;
   if (disconnectedSince !== undefined) return { tone: "bad", label: "Offline" };
   if (leaderless !== undefined) return { tone: "bad", label: "No leader" };
-  if (problems.length === 0) return { tone: "good", label: "Healthy" };
+  // The managers' status arrives after the rows, and much later if the cluster has no leader.
+  if (problems.length === 0)
+    return managers.length === 0 ? { tone: "off", label: "Checking…" } : { tone: "good", label: "Healthy" };
   const tone = problems.some(({ level }) => level === "error") ? "bad" : "busy";
   return { tone, label: pluralize(problems.length, "problem") };
 }

@@ -18,6 +18,7 @@ export interface Cluster {
   readonly draftKey?: string | undefined;
   /** Empty if no admin has named the cluster. */
   readonly name: string;
+  /** Empty until the leader has responded. */
   readonly managers: readonly LiveManager[];
   /** The reason why the cluster has no leader, and when that was first reported. Undefined while there is a leader. */
   readonly leaderless: { readonly reason: string; readonly since: number } | undefined;
@@ -115,7 +116,7 @@ class LiveStore {
         this.#pendingTables = createEmptyTables();
         break;
       case "complete":
-        this.#update({ tables: this.#pendingTables ?? this.#cluster.tables, isLoaded: true });
+        this.#update({ tables: this.#pendingTables ?? this.#cluster.tables });
         this.#pendingTables = undefined;
         break;
       case "rows": {
@@ -129,7 +130,8 @@ class LiveStore {
         this.#update({ name: line.name });
         break;
       case "problems":
-        this.#update({ problems: line.problems });
+        // The first list follows the first snapshot. Before it, every object would look healthy.
+        this.#update({ problems: line.problems, isLoaded: true });
         break;
       case "alive": {
         const { now, managers = [], leaderless: reason } = line;

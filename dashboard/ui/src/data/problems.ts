@@ -1,4 +1,5 @@
 import type { Problem } from "../../../../model/api/live.ts";
+import type { Tone } from "../components/common.tsx";
 import { matchesSource } from "../components/volume/volumes.ts";
 import { type Cluster, useCluster } from "./live.ts";
 
@@ -26,6 +27,10 @@ export function selectProblems(cluster: Cluster, subject?: ProblemSubject): read
     );
   const ids = new Set(subject);
   return problems.filter(({ about }) => ids.has(about.id));
+}
+
+export function getProblemTone({ level }: Problem): Tone {
+  return level === "error" ? "bad" : "busy";
 }
 
 /** Returns the "no leader" problem. It is created in the browser, because the cluster state cannot record it. */

@@ -1,24 +1,26 @@
 import { CircleCheck } from "lucide-react";
 import type { ReactNode } from "react";
 import { Webhooks } from "../components/alert/webhooks.tsx";
-import { LoadingOrError } from "../components/common.tsx";
 import { Problems } from "../components/problem/problems.tsx";
 import { Card, EmptyState, PageHeader } from "../components/ui/layout.tsx";
+import { getClusterHealth } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { usePermission } from "../data/permission.ts";
+import { selectProblems } from "../data/problems.ts";
 
 export function AlertsPage(): ReactNode {
-  const { problems, leaderless, isLoaded } = useCluster();
+  const cluster = useCluster();
   const isAdmin = usePermission("admin");
-  const hasNoProblems = problems.length === 0 && leaderless === undefined;
+  const hasNoProblems = selectProblems(cluster).length === 0;
+  const { tone, label } = getClusterHealth(cluster);
   return (
     <>
       <PageHeader
         title="Alerts"
         description="Each webhook is notified when a problem has lasted for 30 seconds, and again when it is resolved."
       />
-      {!isLoaded && <LoadingOrError />}
-      {isLoaded && hasNoProblems && (
+      {hasNoProblems && tone !== "good" && <p className="empty">{label}</p>}
+      {tone === "good" && (
         <Card>
           <EmptyState icon={CircleCheck} title="No alerts are firing">
             Problems such as an unreachable node, a failing service or a failed backup appear here.
@@ -28,7 +30,7 @@ export function AlertsPage(): ReactNode {
       {!hasNoProblems && <h2>Firing</h2>}
       <Problems />
       {isAdmin && <Webhooks />}
-      {isLoaded && !isAdmin && (
+      {!isAdmin && (
         <Card title="Webhooks">
           <p className="soft">
             Viewing and changing webhooks requires the admin role, because their URLs contain credentials.

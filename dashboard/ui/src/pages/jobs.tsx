@@ -2,6 +2,7 @@ import { CalendarClock, Rocket } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { RelativeTime } from "../components/common.tsx";
+import { Problems } from "../components/problem/problems.tsx";
 import { RecentRuns, RunNow } from "../components/service/runs.tsx";
 import { ServiceState } from "../components/service/service-table.tsx";
 import { Table } from "../components/table.tsx";
@@ -29,6 +30,7 @@ export function JobsPage(): ReactNode {
   return (
     <>
       <PageHeader title="Jobs" description="A job runs its tasks to completion, once or on a schedule." />
+      <Problems about={rows.map(({ service }) => service.id)} />
       <Table columns={columns} rows={rows} renderRow={renderJob} empty={empty} />
     </>
   );

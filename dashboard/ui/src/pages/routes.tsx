@@ -4,7 +4,7 @@ import type { RouteSummary } from "../../../../model/api/route-responses.ts";
 import { LoadingOrError } from "../components/common.tsx";
 import { CertificateCard } from "../components/route/certificates.tsx";
 import { IngressCard } from "../components/route/ingress-settings.tsx";
-import { RouteList } from "../components/route/route-table.tsx";
+import { RouteList, useProblemsVersion } from "../components/route/route-table.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { useClusterSelector } from "../data/live.ts";
 import { usePermission } from "../data/permission.ts";
@@ -39,7 +39,9 @@ export function RoutesPage(): ReactNode {
 }
 
 function RoutesAndCertificates(): ReactNode {
-  const { data, error } = useRefreshingFetch<readonly RouteSummary[]>("/skein/v1/routes");
+  const { data, error } = useRefreshingFetch<readonly RouteSummary[]>("/skein/v1/routes", {
+    version: useProblemsVersion(),
+  });
   if (data === undefined) return <LoadingOrError error={error} />;
   return (
     <>

@@ -2,7 +2,8 @@ import { Plus, SearchX } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { useUrlFilters } from "../components/filter/use-url-filters.ts";
-import { getServiceState, ServiceTable } from "../components/service/service-table.tsx";
+import { findWorstProblem, getServiceState } from "../components/service/service-state.ts";
+import { ServiceTable } from "../components/service/service-table.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { getServiceRows } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
@@ -22,11 +23,10 @@ export function ServicesPage(): ReactNode {
   const { filters, setFilters, clearFilters } = useUrlFilters(["q", "state"]);
   const [state, { tones }] = Object.entries(states).find(([key]) => key === filters.state) ?? ["", states[""]];
   const text = filters.q;
-  const idsWithProblems = new Set(cluster.problems.map(({ about }) => about.id));
   const visibleRows = rows.filter(
     (row) =>
       `${row.service.name} ${row.service.image}`.toLowerCase().includes(text.toLowerCase()) &&
-      tones.includes(getServiceState(row, idsWithProblems.has(row.service.id))[0]),
+      tones.includes(getServiceState(row, findWorstProblem(cluster, row))[0]),
   );
   const clearButton = (
     <button type="button" onClick={clearFilters}>

@@ -1,9 +1,10 @@
 import { Layers, Rocket } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { sortWithPreviews } from "../../../../client/stack/previews.ts";
+import { mayBePreview, previewsPath, sortWithPreviews } from "../../../../client/stack/previews.ts";
+import type { PreviewSummary } from "../../../../model/stack/preview.ts";
 import { LoadingOrError, StackLink } from "../components/common.tsx";
-import { PreviewExpiry, usePreviews } from "../components/stack/previews.tsx";
+import { PreviewExpiry } from "../components/stack/previews.tsx";
 import { formatTaskCount, LastChange, StackEndpoints, StackHealth } from "../components/stack/summary.tsx";
 import { useRoutes } from "../components/stack/use-routes.ts";
 import { Table } from "../components/table.tsx";
@@ -12,6 +13,7 @@ import { RequestErrors } from "../components/volume/shared.tsx";
 import { getServiceRows, getStackNames } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { usePermission } from "../data/permission.ts";
+import { usePolling } from "../data/use-polling.ts";
 
 const columns = {
   Stack: "2fr",
@@ -26,9 +28,12 @@ export function StacksPage(): ReactNode {
   const cluster = useCluster();
   const allRows = getServiceRows(cluster);
   const routes = useRoutes(allRows);
-  const previews = usePreviews();
+  const stacks = getStackNames(cluster);
+  const { data, error } = usePolling<readonly PreviewSummary[]>(previewsPath, stacks.join());
   const mayDeploy = usePermission("deploy");
-  if (!cluster.isLoaded) return <LoadingOrError />;
+  // A preview must not look like an ordinary stack, because its data expires.
+  if (data === undefined && error === "" && stacks.some(mayBePreview)) return <LoadingOrError />;
+  const previews = data?.filter(({ Name }) => stacks.includes(Name)) ?? [];
   const rowsByStack = Map.groupBy(allRows, ({ service }) => service.stack);
   const deploy = mayDeploy && (
     <Link href="/deploy" className="button primary">
@@ -38,16 +43,17 @@ export function StacksPage(): ReactNode {
   const renderRow = (name: string): ReactNode => {
     const rows = rowsByStack.get(name) ?? [];
     const preview = previews.find(({ Name }) => Name === name);
+    const hasParent = preview !== undefined && stacks.includes(preview.Parent);
     return (
       <tr key={name}>
         <th scope="row">
           {preview === undefined ? (
             <StackLink name={name} />
           ) : (
-            <span className="preview-name">
+            <span className={hasParent ? "preview-name" : "preview-name without-parent"}>
               <StackLink name={name} />
               <span className="soft">
-                Preview, <PreviewExpiry preview={preview} />
+                {hasParent ? "Preview" : `Preview of ${preview.Parent}`}, <PreviewExpiry preview={preview} />
               </span>
             </span>
           )}
@@ -72,10 +78,10 @@ export function StacksPage(): ReactNode {
         {deploy}
       </PageHeader>
       <div className="storage-page">
-        <RequestErrors errors={[routes.error]} />
+        <RequestErrors errors={[routes.error, error]} />
         <Table
           columns={previews.length === 0 ? columns : { ...columns, Stack: "15rem" }}
-          rows={previews.length === 0 ? getStackNames(cluster) : sortWithPreviews(getStackNames(cluster), previews)}
+          rows={previews.length === 0 ? stacks : sortWithPreviews(stacks, previews)}
           renderRow={renderRow}
           empty={
             <EmptyState icon={Layers} title="No stacks yet" action={deploy}>

@@ -36,29 +36,33 @@ export function Webhooks(): ReactNode {
       )}
       <ul className="webhooks">
         {data?.map((alert) => (
-          <Webhook key={alert.ID} alert={alert} onRemoved={refresh} />
+          <Webhook key={alert.ID} alert={alert} onChanged={refresh} />
         ))}
       </ul>
     </Card>
   );
 }
 
-function Webhook({ alert, onRemoved }: { readonly alert: Alert; readonly onRemoved: () => void }): ReactNode {
+function Webhook({ alert, onChanged }: { readonly alert: Alert; readonly onChanged: () => void }): ReactNode {
   const { ID, URL: url, Format, Open, Arrives, Error: failure } = alert;
   const [isTestDelivered, setTestDelivered] = useState(false);
   const { host, origin } = new URL(url);
   // Show only the origin. The rest of the URL (path, query, user name and password) can contain credentials.
   const before = url.startsWith(`${origin}/`) ? `${origin}/` : "";
+  // Several webhooks can have the same host.
+  const shortId = ID.slice(0, 12);
+  const name = `the webhook at ${host} (${getFormatName(Format)}, ID ${shortId})`;
   const test = async (signal: AbortSignal): Promise<void> => {
     setTestDelivered(false);
     const path = `/skein/v1/alerts/${ID}/test`;
     const result = await callApi<Pick<Alert, "Arrives" | "Error">>(path, { method: "POST", signal });
     if (!result.Arrives) throw new Error(`The test message was not delivered: ${result.Error}`);
     setTestDelivered(true);
+    onChanged();
   };
   const remove = async (signal: AbortSignal): Promise<void> => {
     await callApi(`/skein/v1/alerts/${ID}`, { method: "DELETE", signal });
-    onRemoved();
+    onChanged();
   };
   return (
     <li aria-label={host}>
@@ -66,7 +70,7 @@ function Webhook({ alert, onRemoved }: { readonly alert: Alert; readonly onRemov
         <b>{host}</b>
         <span className="soft">
           {getFormatName(Format)}
-          {alert.Logs === true && ", with log lines"}
+          {alert.Logs === true && ", with log lines"}, ID {shortId}
         </span>
         {failure === undefined ? (
           <Badge tone={Arrives ? "good" : "busy"}>{Arrives ? "delivered" : "pending"}</Badge>
@@ -78,7 +82,7 @@ function Webhook({ alert, onRemoved }: { readonly alert: Alert; readonly onRemov
             requiresAdmin
             label="Send test"
             icon={Send}
-            description={`Sends a test message from the leader to the webhook at ${host}.`}
+            description={`Sends a test message from the leader to ${name}.`}
             command={`skein alert test ${ID}`}
             run={test}
           />
@@ -87,7 +91,7 @@ function Webhook({ alert, onRemoved }: { readonly alert: Alert; readonly onRemov
             isIrreversible
             label="Remove"
             icon={Trash2}
-            description={`Stops sending alerts to the webhook at ${host}.`}
+            description={`Stops sending alerts to ${name}.`}
             command={`skein alert rm ${ID}`}
             run={remove}
           />
@@ -97,7 +101,7 @@ function Webhook({ alert, onRemoved }: { readonly alert: Alert; readonly onRemov
       {failure !== undefined && <p className="error">The last delivery failed and will be retried: {failure}</p>}
       {Open.length > 0 && <p className="soft">Unresolved alerts sent to this webhook: {Open.join("; ")}</p>}
       <p role="status" className="webhook-result">
-        {isTestDelivered && "The test message was delivered."}
+        {isTestDelivered && failure === undefined && "The test message was delivered."}
       </p>
     </li>
   );

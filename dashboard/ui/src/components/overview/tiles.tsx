@@ -7,7 +7,7 @@ import type { Cluster } from "../../data/live.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import type { Tone } from "../common.tsx";
 import { formatBytes, formatPercent, pluralize } from "../format.ts";
-import { getServiceState } from "../service/service-table.tsx";
+import { findWorstProblem, getServiceState } from "../service/service-state.ts";
 import "./tiles.css";
 
 /** Summarizes the cluster's health, capacity and usage. */
@@ -19,13 +19,15 @@ export function Tiles({
   readonly rows: readonly ServiceRow[];
 }): ReactNode {
   const health = getClusterHealth(cluster);
+  // Without a leader, no manager notices a failure, so the last known states must not look fine.
+  const isStale = cluster.leaderless !== undefined || cluster.disconnectedSince !== undefined;
+  const good = isStale ? "off" : "good";
   const nodes = [...cluster.tables.node.values()];
   const readyNodes = nodes.filter(({ state }) => state === "ready");
   const managers = nodes.filter(({ isManager }) => isManager).length;
-  const idsWithProblems = new Set(cluster.problems.map(({ about }) => about.id));
   // Jobs and stopped services are not expected to run, so they are neither healthy nor unhealthy.
   const services = rows.filter(({ service }) => !isJob(service));
-  const tones = services.map((row) => getServiceState(row, idsWithProblems.has(row.service.id))[0]);
+  const tones = services.map((row) => getServiceState(row, findWorstProblem(cluster, row))[0]);
   const idleCount = tones.filter((tone) => tone === "off").length;
   return (
     <ul className="tiles" aria-label="Cluster summary">
@@ -37,18 +39,20 @@ export function Tiles({
       >
         {health.tone === "good"
           ? "No problems detected"
-          : idsWithProblems.size > 0
-            ? describeAffectedObjects(cluster)
-            : "Data may be stale"}
+          : isStale
+            ? "Data may be stale"
+            : cluster.problems.length > 0
+              ? describeAffectedObjects(cluster)
+              : "Waiting for the leader"}
       </Tile>
       <Tile
         icon={Server}
         title="Nodes"
         href="/nodes"
         value={readyNodes.length}
-        suffix={`of ${nodes.length} ready`}
+        suffix={`of ${nodes.length} ${isStale ? "last seen " : ""}ready`}
         parts={[
-          ["good", readyNodes.length],
+          [good, readyNodes.length],
           ["bad", nodes.length - readyNodes.length],
         ]}
       >
@@ -59,8 +63,11 @@ export function Tiles({
         title="Services"
         href="/services"
         value={tones.filter((tone) => tone === "good").length}
-        suffix={`of ${services.length - idleCount} healthy`}
-        parts={(["good", "busy", "bad"] as const).map((tone) => [tone, tones.filter((other) => other === tone).length])}
+        suffix={`of ${services.length - idleCount} ${isStale ? "last seen " : ""}healthy`}
+        parts={(["good", "busy", "bad"] as const).map((tone) => [
+          tone === "good" ? good : tone,
+          tones.filter((other) => other === tone).length,
+        ])}
       >
         {pluralize(
           rows.reduce((sum, row) => sum + row.running, 0),
@@ -76,7 +83,7 @@ export function Tiles({
 function describeAffectedObjects({ problems }: Cluster): string {
   const ids = (kind: string): number =>
     new Set(problems.filter(({ about }) => about.kind === kind).map(({ about }) => about.id)).size;
-  const parts = ["service", "node"].filter((kind) => ids(kind) > 0).map((kind) => pluralize(ids(kind), kind));
+  const parts = ["service", "stack", "node"].filter((kind) => ids(kind) > 0).map((kind) => pluralize(ids(kind), kind));
   return parts.join(", ") || "Cluster-wide";
 }
 

@@ -15,49 +15,55 @@ interface LinkTarget {
   readonly href: string;
 }
 
-/** Returns the page of the object that has the problem. */
-export function getProblemTarget({ id, about }: Problem): LinkTarget {
+/** Returns the page that repairs the problem. */
+export function getProblemTarget({ about, topic, volumes = [], action }: Problem): LinkTarget {
+  // A name with a template stands for several volumes.
+  const volume = volumes.find((name) => !name.includes("{{"));
+  if (volume !== undefined) return { label: "View volume", href: getVolumePath(volume) };
+  if (action?.kind === "requests") return { label: "View requests", href: `${getServicePath(about)}/requests` };
+  if (action?.kind === "revision")
+    return { label: "View revision", href: `${getStackPath(about.name)}/history/${action.number}` };
+  if (topic !== undefined) return { label: `View ${topic}`, href: `/${topic}` };
   if (about.kind === "service") return { label: "View service", href: getServicePath(about) };
-  if (about.kind === "stack") return { label: "View stack", href: getStackPath(about.name) };
   if (about.kind === "node") return { label: "View node", href: getNodePath(about) };
-  if (about.name === "access") return { label: "View access", href: "/access" };
-  return getTopicTarget(id) ?? { label: "View nodes", href: "/nodes" };
+  if (about.name === "access" || about.name === "images")
+    return { label: `View ${about.name}`, href: `/${about.name}` };
+  return { label: "View nodes", href: "/nodes" };
 }
 
-/** Backups and routes have their own pages, which explain their problems better than the service's page does. */
-function getTopicTarget(id: string): LinkTarget | undefined {
-  if (/^(?:backup|verify|prune)-/.test(id)) return { label: "View backups", href: "/backups" };
-  return /^(?:route\/|proxy\/|certificate-|ingress-)/.test(id) ? { label: "View routes", href: "/routes" } : undefined;
+/** Returns the page of the object that has the problem. */
+export function getObjectPath(problem: Problem): string {
+  const { about } = problem;
+  if (about.kind === "service") return getServicePath(about);
+  if (about.kind === "stack") return getStackPath(about.name);
+  return about.kind === "node" ? getNodePath(about) : getProblemTarget(problem).href;
 }
 
 /** The button for the problem's next step. A user who may not take that step gets a link to more information instead. */
 export function ProblemAction({ problem }: { readonly problem: Problem }): ReactNode {
-  const { id, about, action, task } = problem;
+  const { about, topic, action, task } = problem;
   const service = useClusterSelector(({ tables }) => tables.service.get(about.id));
   const node = useClusterSelector(({ tables }) =>
     action?.kind === "activate" ? tables.node.get(action.node) : undefined,
   );
   const canDeploy = usePermission("deploy", service?.stack);
   const isAdmin = usePermission("admin");
-  if (service === undefined) return <LinkButton {...(getTopicTarget(id) ?? getProblemTarget(problem))} />;
+  if (service === undefined || topic !== undefined) return <LinkButton {...getProblemTarget(problem)} />;
   const path = getServicePath(service);
   if (isAdmin && node !== undefined) return <ActivateNode node={node} />;
   if (canDeploy && action?.kind === "rollback") return <RollBack service={service} />;
   if (canDeploy && action?.kind === "promote") return <PromoteAction service={service} />;
   if (canDeploy && action?.kind === "dismiss") return <DismissAction service={service} />;
   if (canDeploy && action?.kind === "edit") return <LinkButton label="Edit service" href={`${path}/edit`} />;
-  const [volume] = /^(?:failover|standby)\//.test(id) ? service.volumes : [];
-  if (volume?.includes("{{")) return <LinkButton label="View volumes" href="/volumes" />;
-  if (volume !== undefined) return <LinkButton label="View volume" href={getVolumePath(volume)} />;
   if (task !== undefined) return <LinkButton label="View logs" href={`/tasks/${task}/logs`} />;
   if (action?.kind === "logs") return <LinkButton label="View logs" href={`${path}/logs`} />;
   if (action?.kind === "dismiss") return <LinkButton label="View history" href={`${path}/history`} />;
-  return <LinkButton {...(getTopicTarget(id) ?? { label: "View tasks", href: `${path}/tasks` })} />;
+  return <LinkButton label="View tasks" href={`${path}/tasks`} />;
 }
 
 function LinkButton({ label, href }: LinkTarget): ReactNode {
   const [location] = useLocation();
-  return location === href ? undefined : (
+  return location === href || (href.startsWith("/volumes/") && location.startsWith(`${href}/`)) ? undefined : (
     <Link className="button" href={href}>
       {label}
     </Link>

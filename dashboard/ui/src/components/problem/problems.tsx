@@ -2,11 +2,12 @@ import { ChevronRight, CircleX, TriangleAlert } from "lucide-react";
 import { lazy, type ReactNode, useId, useState } from "react";
 import { Link } from "wouter";
 import type { Problem } from "../../../../../model/api/live.ts";
-import { type ProblemSubject, useProblems } from "../../data/problems.ts";
+import { toSentence } from "../../data/error-text.ts";
+import { getProblemTone, type ProblemSubject, useProblems } from "../../data/problems.ts";
 import { LazyBoundary } from "../boundary.tsx";
 import { Badge, CommandLine, RelativeTime } from "../common.tsx";
 import { pluralize } from "../format.ts";
-import { getProblemTarget, ProblemAction } from "./problem-action.tsx";
+import { getObjectPath, getProblemTarget, ProblemAction } from "./problem-action.tsx";
 import "./problems.css";
 
 const LogTail = lazy(async () => ({ default: (await import("./log-tail.tsx")).LogTail }));
@@ -28,10 +29,24 @@ export function ProblemBadge({
   const problems = useProblems(about);
   const [worst] = problems ?? [];
   if (problems === undefined || worst === undefined) return problems && children;
-  const isError = worst.level === "error";
   return (
-    <Link className="problem-badge" href={getProblemTarget(worst).href} title={`${worst.title}: ${worst.cause}`}>
-      <Badge tone={isError ? "bad" : "busy"}>{pluralize(problems.length, isError ? "problem" : "warning")}</Badge>
+    <LinkedBadge problem={worst}>
+      {pluralize(problems.length, worst.level === "error" ? "problem" : "warning")}
+    </LinkedBadge>
+  );
+}
+
+/** Shows a state in the color of the problem that causes it, linked to the page that repairs the problem. */
+export function LinkedBadge({
+  problem,
+  children,
+}: {
+  readonly problem: Problem;
+  readonly children: ReactNode;
+}): ReactNode {
+  return (
+    <Link className="problem-badge" href={getProblemTarget(problem).href} title={`${problem.title}: ${problem.cause}`}>
+      <Badge tone={getProblemTone(problem)}>{children}</Badge>
     </Link>
   );
 }
@@ -74,10 +89,10 @@ function ProblemRow({ problem }: { readonly problem: Problem }): ReactNode {
       <div className="problem-summary">
         <Icon className="problem-level" role="img" aria-label={level === "error" ? "Error" : "Warning"} />
         <div className="problem-text">
-          <Link href={getProblemTarget(problem).href} title={title}>
+          <Link href={getObjectPath(problem)} title={title}>
             {title}
           </Link>
-          {!isExpanded && <span className="soft">{cause.replace(commandIntroduction, "")}</span>}
+          {!isExpanded && <span className="soft">{toSentence(cause.replace(commandIntroduction, ""))}</span>}
         </div>
         <span className="problem-age soft">
           <RelativeTime at={since} />

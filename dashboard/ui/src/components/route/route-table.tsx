@@ -8,6 +8,7 @@ import type {
   RouteTraffic,
   TrafficResponse,
 } from "../../../../../model/api/route-responses.ts";
+import { useClusterSelector } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
 import { usePolling } from "../../data/use-polling.ts";
@@ -24,6 +25,7 @@ const tones: Readonly<Record<RouteStatus, Tone>> = {
   pending: "busy",
   maintenance: "off",
   "no-backends": "bad",
+  failing: "bad",
   failed: "bad",
 };
 const columns = {
@@ -34,14 +36,18 @@ const columns = {
   Certificate: "9.25rem",
   Requests: "6rem",
   Latency: "5rem",
-  "5xx": "4rem",
+  "5xx": "4.75rem",
   Actions: "2.75rem",
 };
 
 /** Shows the routes of one service, or of all services. */
 export function RouteTable({ serviceId }: { readonly serviceId?: string }): ReactNode {
   const filters = serviceId === undefined ? "" : `?filters=${encodeURIComponent(`{"service":["${serviceId}"]}`)}`;
-  const routes = usePolling<readonly RouteSummary[]>(`/skein/v1/routes${filters}`, "", pollIntervalMs);
+  const routes = usePolling<readonly RouteSummary[]>(
+    `/skein/v1/routes${filters}`,
+    useProblemsVersion(),
+    pollIntervalMs,
+  );
   if (routes.data === undefined) return <LoadingOrError error={routes.error} />;
   return (
     <div className="routes">
@@ -74,6 +80,15 @@ export function RouteList({
   );
 }
 
+export function RouteBadge({ status }: { readonly status: RouteStatus }): ReactNode {
+  return <Badge tone={tones[status]}>{status.replace("-", " ")}</Badge>;
+}
+
+/** Returns a string that changes with the managers' problems, so that routes are fetched again together with them. */
+export function useProblemsVersion(): string {
+  return useClusterSelector(({ problems }) => problems.map(({ id, state }) => `${id} ${state}`).join());
+}
+
 function getAddress({ URLs }: RouteSummary): string {
   return URLs[0]?.replace(/^https?:/, "") ?? "";
 }
@@ -101,7 +116,7 @@ function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
         <Link href={`${servicePath}/requests`}>{route.ServiceName}</Link>
       </td>
       <td>
-        <Badge tone={tones[route.Status]}>{route.Status.replace("-", " ")}</Badge>
+        <RouteBadge status={route.Status} />
       </td>
       <td>
         {route.ReadyBackends}/{route.DesiredBackends}
@@ -133,7 +148,12 @@ function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
       )}
       {route.Problems.length > 0 && (
         <td className={`route-problems said is-${tones[route.Status]}`} colSpan={Object.keys(columns).length}>
-          {route.Problems.join("\n")}
+          {route.Problems.join("\n")}{" "}
+          {(route.Status === "no-backends" || route.Status === "failing") && (
+            <Link href={route.Status === "failing" ? `${servicePath}/requests` : servicePath}>
+              {route.Status === "failing" ? "View requests" : "View service"}
+            </Link>
+          )}
         </td>
       )}
     </tr>

@@ -1,16 +1,17 @@
 import { Boxes, Layers, Plus, Rocket } from "lucide-react";
 import { memo, type ReactNode } from "react";
 import { Link } from "wouter";
-import type { LiveUpdate } from "../../../../../model/api/live.ts";
 import { compare, isJob, type ServiceRow } from "../../data/derive.ts";
 import { useClusterSelector } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
-import { Badge, getTaskTone, RelativeTime, StackLink, TaskSquares, type Tone } from "../common.tsx";
+import { getProblemTone } from "../../data/problems.ts";
+import { Badge, RelativeTime, StackLink, TaskSquares } from "../common.tsx";
 import { stripStackPrefix } from "../format.ts";
+import { LinkedBadge } from "../problem/problems.tsx";
 import { splitIntoSections, TableSection } from "../table-section.tsx";
 import { EmptyState } from "../ui/layout.tsx";
-import { describeUpdate } from "./update-label.ts";
+import { findWorstProblem, getServiceState } from "./service-state.ts";
 
 interface ServiceTableProps {
   readonly rows: readonly ServiceRow[];
@@ -125,45 +126,13 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
   );
 });
 
-/** Shows a service's status as a badge. */
+/** Shows a service's state as a badge. */
 export function ServiceState({ row }: { readonly row: ServiceRow }): ReactNode {
-  const { service } = row;
-  const hasProblem = useClusterSelector(({ problems }) => problems.some(({ about }) => about.id === service.id));
-  const [tone, label] = getServiceState(row, hasProblem);
-  return <Badge tone={tone}>{label}</Badge>;
-}
-
-export function getServiceState(row: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
-  return isJob(row.service) && !row.service.isStopped
-    ? getJobStatus(row, hasProblem)
-    : getServiceStatus(row, hasProblem);
-}
-
-function getServiceStatus(
-  { service, tasks, running, desired }: ServiceRow,
-  hasProblem: boolean,
-): readonly [Tone, string] {
-  const { update } = service;
-  if (service.isStopped) return ["off", "stopped"];
-  const isSettled = update?.state === "completed" || update?.state === "rollback_completed";
-  if (update !== undefined && !isSettled) return getUpdateStatus(update);
-  if (running === 0) return tasks.length === 0 && !hasProblem ? ["off", "no tasks"] : ["bad", "not running"];
-  const unready = tasks.filter(({ isReady, isAway }) => isReady === false && !isAway).length;
-  if (unready >= running) return ["bad", "not ready"];
-  if (running - unready < desired) return ["busy", "degraded"];
-  if (!hasProblem) return ["good", "running"];
-  return update?.state === "rollback_completed" ? getUpdateStatus(update) : ["busy", "warning"];
-}
-
-function getUpdateStatus(update: LiveUpdate): readonly [Tone, string] {
-  const { tone, label } = describeUpdate(update);
-  return [tone, label];
-}
-
-function getJobStatus({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
-  if (running > 0) return ["good", "running"];
-  if (hasProblem) return ["bad", tasks.some(({ state }) => state === "pending") ? "pending" : "failed"];
-  if (tasks.some((task) => getTaskTone(task) === "busy")) return ["busy", "starting"];
-  if (!service.isScheduled) return ["good", "complete"];
-  return ["off", service.nextRun === undefined ? "suspended" : "scheduled"];
+  const problem = useClusterSelector((cluster) => findWorstProblem(cluster, row));
+  const [tone, label] = getServiceState(row, problem);
+  return problem !== undefined && tone === getProblemTone(problem) ? (
+    <LinkedBadge problem={problem}>{label}</LinkedBadge>
+  ) : (
+    <Badge tone={tone}>{label}</Badge>
+  );
 }

@@ -1,11 +1,11 @@
 import type { ReactNode } from "react";
 import type { RouteSummary } from "../../../../../model/api/route-responses.ts";
 import { isJob, type ServiceRow } from "../../data/derive.ts";
-import { useCluster } from "../../data/live.ts";
+import { useProblems } from "../../data/problems.ts";
 import { Badge, type Tone } from "../common.tsx";
-import { pluralize } from "../format.ts";
+import { LinkedBadge, ProblemBadge } from "../problem/problems.tsx";
 import { RouteUrl } from "../route/route-url.tsx";
-import { describeUpdate } from "../service/update-label.ts";
+import { getServiceState } from "../service/service-state.ts";
 import { Timestamp } from "../volume/shared.tsx";
 
 interface RowsProps {
@@ -13,29 +13,24 @@ interface RowsProps {
   readonly rows: readonly ServiceRow[];
 }
 
-/** Shows the worst state of the stack's services. */
+/** Shows the problems of a stack and its services, or else what the stack is doing. */
 export function StackHealth({ rows }: RowsProps): ReactNode {
-  const ids = new Set(rows.map(({ service }) => service.id));
-  const levels = useCluster().problems.flatMap(({ about, level }) => (ids.has(about.id) ? [level] : []));
-  const [tone, label] = getHealth(rows, levels);
-  return <Badge tone={tone}>{label}</Badge>;
+  const stack = rows[0]?.service.stack;
+  const problems = useProblems(stack === undefined ? [] : { stack }) ?? [];
+  const [worst] = problems;
+  const revision = problems.find(({ about }) => about.kind === "stack");
+  if (revision !== undefined && worst?.level !== "error")
+    return <LinkedBadge problem={revision}>{revision.state}</LinkedBadge>;
+  const [tone, label] = getActivity(rows);
+  const badge = <Badge tone={tone}>{label}</Badge>;
+  return stack === undefined ? badge : <ProblemBadge about={{ stack }}>{badge}</ProblemBadge>;
 }
 
-function getHealth(
-  rows: readonly ServiceRow[],
-  problemLevels: readonly ("error" | "warning")[],
-): readonly [Tone, string] {
+function getActivity(rows: readonly ServiceRow[]): readonly [Tone, string] {
   if (rows.length === 0) return ["off", "no services"];
-  if (problemLevels.includes("error")) return ["bad", pluralize(problemLevels.length, "problem")];
-  const updates = rows.flatMap(({ service }) =>
-    service.update === undefined || service.update.state.endsWith("completed") ? [] : describeUpdate(service.update),
-  );
-  const update = updates.find(({ tone }) => tone === "bad") ?? updates[0];
-  if (update !== undefined) return [update.tone, update.label];
-  const { running, desired } = countTasks(rows);
-  if (running === 0 && desired > 0) return ["bad", "not running"];
-  if (rows.some((row) => !isJob(row.service) && row.running < row.desired)) return ["busy", "degraded"];
-  if (problemLevels.length > 0) return ["busy", pluralize(problemLevels.length, "warning")];
+  const states = rows.flatMap((row) => (isJob(row.service) ? [] : [getServiceState(row, undefined)]));
+  const activity = states.find(([tone]) => tone === "bad") ?? states.find(([tone]) => tone === "busy");
+  if (activity !== undefined) return activity;
   const active = rows.filter(({ service }) => !service.isStopped && service.replicas !== 0);
   // `stack stop` skips finished jobs.
   const isStopped = active.length < rows.length && active.every((row) => isJob(row.service) && row.running === 0);
@@ -72,7 +67,8 @@ export function StackEndpoints({
     ...urls.map((url) => <RouteUrl key={url} url={url} />),
     ...ports.map((port) => <span key={port}>{port}</span>),
   ];
-  if (items.length === 0) return <span className="soft">not published</span>;
+  if (items.length === 0)
+    return <span className="soft">{rows.some(({ service }) => service.hasRoutes) ? "Loading…" : "not published"}</span>;
   return (
     <span className="link-list">
       {items.slice(0, max)}

@@ -9,7 +9,7 @@ import { getSortedNodes, isRunning, type ServiceRow } from "../../../data/derive
 import { type Cluster, useCluster } from "../../../data/live.ts";
 import { getResourcePath } from "../../../data/navigation.ts";
 import { usePolling } from "../../../data/use-polling.ts";
-import { Badge } from "../../common.tsx";
+import { RouteBadge, useProblemsVersion } from "../../route/route-table.tsx";
 import { Card } from "../../ui/layout.tsx";
 import { Items, MutedText, Properties } from "./properties.tsx";
 
@@ -54,17 +54,16 @@ export function NetworkingCard({ row, spec, endpoint }: NetworkingProps): ReactN
 
 function Urls({ serviceId }: { readonly serviceId: string }): ReactNode {
   const path = withFilters("/skein/v1/routes", { service: serviceId });
-  const { data, error } = usePolling<readonly RouteSummary[]>(path, "", pollIntervalMs);
+  const { data, error } = usePolling<readonly RouteSummary[]>(path, useProblemsVersion(), pollIntervalMs);
   if (data === undefined) return <MutedText>{error || "Loading…"}</MutedText>;
   return <Items items={data.flatMap((route) => route.URLs.map((url) => renderUrl(url, route)))} />;
 }
 
 function renderUrl(url: string, { Status, Problems }: RouteSummary): ReactNode {
-  const tone = Status === "failed" || Status === "no-backends" ? "bad" : "busy";
   return (
     <>
       {url.includes("*") ? url : <NewTabLink href={url}>{url}</NewTabLink>}{" "}
-      {Status !== "ready" && <Badge tone={tone}>{Status.replace("-", " ")}</Badge>}
+      {Status !== "ready" && <RouteBadge status={Status} />}
       {Problems.length > 0 && <div className="soft said">{Problems.join("\n")}</div>}
     </>
   );

@@ -1,0 +1,48 @@
+import type { Problem } from "../../../../../model/api/live.ts";
+import { isJob, type ServiceRow } from "../../data/derive.ts";
+import type { Cluster } from "../../data/live.ts";
+import { getProblemTone } from "../../data/problems.ts";
+import { getTaskTone, type Tone } from "../common.tsx";
+import { describeUpdate } from "./update-label.ts";
+
+type State = readonly [tone: Tone, label: string];
+
+/** Among problems of the same level, prefers a problem of the service itself to a problem of its backups, for example. */
+export function findWorstProblem({ problems }: Cluster, { service }: ServiceRow): Problem | undefined {
+  const own = problems.filter(({ about }) => about.id === service.id);
+  return own.find(({ level, state }) => level === own[0]?.level && state !== undefined) ?? own[0];
+}
+
+/** Only the managers decide that a service is unhealthy. Without a problem, the state describes what the service is doing. */
+export function getServiceState(row: ServiceRow, problem: Problem | undefined): State {
+  const { update, isStopped } = row.service;
+  const progress =
+    isStopped || update === undefined || update.state.endsWith("completed") ? undefined : describeUpdate(update);
+  if (progress !== undefined && (progress.tone === "bad" || problem?.level !== "error"))
+    return [progress.tone, progress.label];
+  if (problem !== undefined) return [getProblemTone(problem), problem.state ?? describeSideProblem(problem)];
+  if (isStopped) return ["off", "stopped"];
+  return isJob(row.service) ? getJobActivity(row) : getServiceActivity(row);
+}
+
+const topicNames = { backups: "backup", routes: "route", volumes: "volume" } as const;
+
+function describeSideProblem({ level, topic }: Problem): string {
+  const noun = level === "error" ? "problem" : "warning";
+  return topic === undefined ? noun : `${topicNames[topic]} ${noun}`;
+}
+
+function getServiceActivity({ tasks, running, desired }: ServiceRow): State {
+  if (tasks.length === 0 && running === 0) return ["off", "no tasks"];
+  if (running < desired || running === 0) return ["busy", desired === 0 ? "stopping" : "starting"];
+  return tasks.some(({ isReady, isAway }) => isReady === false && !isAway)
+    ? ["busy", "not ready"]
+    : ["good", "running"];
+}
+
+function getJobActivity({ service, tasks, running }: ServiceRow): State {
+  if (running > 0) return ["good", "running"];
+  if (tasks.some((task) => getTaskTone(task) === "busy")) return ["busy", "starting"];
+  if (!service.isScheduled) return ["good", "complete"];
+  return ["off", service.nextRun === undefined ? "suspended" : "scheduled"];
+}
