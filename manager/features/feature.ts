@@ -48,6 +48,8 @@ export interface Feature {
   readonly listReportedSlots?: (view: View, service: Service) => readonly number[];
   /** Extends the warning about an automatic rollback, so that one failure causes only one alert. */
   readonly amendRollbackProblem?: (problem: Problem, service: Service) => Problem;
+  /** The dashboard page that repairs the feature's problems. */
+  readonly problemTopic?: Problem["topic"];
   /** Tables that affect service problems, although their rows have no `serviceId`. */
   readonly problemTables?: readonly TableName[];
   readonly findClusterProblems?: (view: View, now: Instant) => readonly Problem[];

@@ -74,6 +74,8 @@ export interface LiveService {
   /** Formatted like "8080→80/tcp". */
   readonly ports: readonly string[];
   readonly hasRoutes?: true;
+  /** The hosts of the service's HTTP routes. */
+  readonly hosts?: readonly string[];
   /** The secrets and configs that the service's HTTP routes use. */
   readonly routeReferences?: readonly { readonly kind: "secret" | "config"; readonly name: string }[];
   readonly networks: readonly string[];
@@ -132,6 +134,10 @@ export interface Problem {
   readonly about: { readonly kind: "service" | "stack" | "node" | "swarm"; readonly id: string; readonly name: string };
   /** The volumes that have the problem too, by name or by the template in their mount. */
   readonly volumes?: readonly string[] | undefined;
+  /** The page that repairs the problem, if it is not the page of the object. */
+  readonly topic?: "backups" | "routes" | "volumes" | undefined;
+  /** The object's state in a few words, such as "not running". Absent if the object itself works. */
+  readonly state?: string | undefined;
   readonly title: string;
   readonly cause: string;
   readonly since: Instant;
@@ -147,8 +153,9 @@ export interface Problem {
 }
 
 export type ProblemAction =
-  | { readonly kind: "rollback" | "promote" | "dismiss" | "edit" | "logs" | "explain" }
-  | { readonly kind: "activate"; readonly node: string };
+  | { readonly kind: "rollback" | "promote" | "dismiss" | "edit" | "logs" | "requests" | "explain" }
+  | { readonly kind: "activate"; readonly node: string }
+  | { readonly kind: "revision"; readonly number: number };
 
 export interface LiveManager {
   readonly NodeID: string;

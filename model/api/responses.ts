@@ -319,7 +319,11 @@ export interface JobRun {
   readonly StartedAt?: string;
   readonly EndedAt?: string;
   readonly Outcome: StoredRun["outcome"] | "queued";
+  /** The reason why the run has failed, is being retried, or did not start. */
   readonly Err?: string;
+  readonly ExitCode?: number;
+  /** The task whose log shows the run's result. Absent once the task history no longer has the task. */
+  readonly TaskID?: string;
 }
 
 /** `GET /skein/v1/services/{id}/history`: a previous or current spec of the service. */
@@ -333,6 +337,10 @@ export interface Revision {
   readonly By?: string;
   readonly Running: boolean;
   readonly Changes: readonly string[];
+  /** The revision that this revision has replaced, and that `Changes` is relative to. Absent if it is no longer stored. */
+  readonly Base?: number;
+  /** Set if the service was rolled back after this revision, and before the next revision. */
+  readonly RolledBackTo?: number;
   /** Set if the last update to this revision failed. `TaskID` is set if the failed task had a container. */
   readonly Failure?: { readonly Cause: string; readonly TaskID?: string };
   readonly Spec: ServiceSpec;
@@ -347,6 +355,8 @@ export interface AuditedChange {
   readonly Asked: string;
   /** A summary of the change, such as "image web:1 → web:2, env TOKEN". */
   readonly Details: string;
+  /** The stack of the changed object. Absent if the object belongs to no stack. */
+  readonly Stack?: string;
   /** The reason the request was rejected. Absent if it succeeded. */
   readonly Error?: string;
   /**

@@ -1,6 +1,14 @@
 import type { CertificateFailure } from "../http/certificate.ts";
 
-export const routeStatuses = ["ready", "degraded", "maintenance", "no-backends", "pending", "failed"] as const;
+export const routeStatuses = [
+  "ready",
+  "degraded",
+  "maintenance",
+  "no-backends",
+  "pending",
+  "failing",
+  "failed",
+] as const;
 export type RouteStatus = (typeof routeStatuses)[number];
 
 /** One entry in the response to `GET /skein/v1/routes`. */
@@ -33,7 +41,7 @@ export interface RouteSummary {
   readonly ProtectedServices?: readonly string[];
   /** Set if the `forward-auth` of a service that the caller cannot see names this route's service. */
   readonly ProtectsOtherStacks?: boolean;
-  /** Certificate and proxy errors that affect the route. Each message includes the cause. */
+  /** The problems of the route and of its tasks. Each message includes the cause. */
   readonly Problems: readonly string[];
 }
 

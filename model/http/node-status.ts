@@ -71,8 +71,18 @@ export interface ProxyHealth {
   readonly rejections?: readonly Rejection[];
   /** The IDs of the routes whose basic authentication secret is still being loaded. */
   readonly loadingRoutes?: readonly string[];
+  readonly failingRoutes?: readonly FailingRoute[];
   /** The version of HAProxy, if it runs but is too old to follow all retry rules. */
   readonly outdatedVersion?: string;
+}
+
+/** A route that has ready tasks, but whose requests mostly get a 5xx status. */
+export interface FailingRoute {
+  readonly id: string;
+  /** Milliseconds since the Unix epoch. */
+  readonly since: number;
+  /** The most frequent status, with its cause. */
+  readonly reason: string;
 }
 
 /** A route or certificate that the proxy has rejected. Other routes and certificates are unaffected. */

@@ -3,7 +3,7 @@ import { isHostAddress, isIpv4, isIpv4Block } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
 import { toPrintable } from "../../base/printable.ts";
 import type { Labels } from "../cluster/meta.ts";
-import type { ProxyHealth, Rejection } from "../http/node-status.ts";
+import type { FailingRoute, ProxyHealth, Rejection } from "../http/node-status.ts";
 import { encryptionPhases, isWireguardKey, type NodeEncryption } from "../network/encryption.ts";
 import type { NodeDescription } from "../node/node.ts";
 import { meshReachabilityValues } from "../node/reachability.ts";
@@ -154,6 +154,11 @@ const rejection: Field<Rejection> = objectSchema<Rejection>(
   { defaults: { kind: "route", id: "", reason: "" } },
 );
 
+const failingRoute: Field<FailingRoute> = objectSchema<FailingRoute>(
+  { id: freeText, since: count, reason: freeText },
+  { defaults: { id: "", since: 0, reason: "" } },
+);
+
 const description: Field<NodeDescription> = objectSchema<NodeDescription>(
   {
     hostname: freeText,
@@ -205,7 +210,13 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
     ),
     proxy: keepZero(
       objectSchema<ProxyHealth>(
-        { error: freeText, rejections: list(rejection), loadingRoutes: list(text), outdatedVersion: text },
+        {
+          error: freeText,
+          rejections: list(rejection),
+          loadingRoutes: list(text),
+          failingRoutes: list(failingRoute),
+          outdatedVersion: text,
+        },
         { defaults: {} },
       ),
     ),

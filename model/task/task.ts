@@ -126,6 +126,8 @@ export interface TaskRestart {
   /** 1 for the first restart. */
   readonly attempt: number;
   readonly error: string;
+  /** The first failure of the current outage. The task history is too short to show it. */
+  readonly since?: Instant;
   /** The nodes that failed to start the previous attempts, and were left for another node without a backoff. */
   readonly failedOn?: readonly NodeId[];
   /** Set after a failed start if the slot has started a container with the same spec before. */

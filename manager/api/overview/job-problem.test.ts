@@ -10,7 +10,7 @@ test("reports an unschedulable or failed job as a problem", () => {
   };
   expect(after("create migrate job=1:1 constraint=node.role==worker")).toEqual(["Job migrate cannot start"]);
   expect(after("nodes w1")).toEqual([]);
-  expect(after("rm migrate", "create copy globaljob", "report copy.w1a=failed:1")).toEqual(["Job copy failed"]);
+  expect(after("rm migrate", "create copy globaljob", "report copy.w1a=failed:1")).toEqual(["Job copy is failing"]);
   expect(after("wait 60000", "report copy.w1b=complete")).toEqual([]);
 });
 

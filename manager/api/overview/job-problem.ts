@@ -1,47 +1,65 @@
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { findLastRun, type JobRuns } from "../../../model/service/job-run.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { findRunFailure, listUnfinishedTasks } from "../../../model/task/job-failure.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { hasFailed } from "../../../model/task/task.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
-/**
- * Reports a task in the job's current run if the task cannot be scheduled, or if it failed and no retry has succeeded.
- */
-export function findJobProblems(
-  view: View,
-  { id, spec, jobIteration, runs }: Service,
-  tasks: readonly Task[],
-): readonly Problem[] {
-  const currentRunTasks = tasks.filter((task) => task.jobIteration === jobIteration);
-  const slots = Map.groupBy(currentRunTasks, ({ slot, nodeId }) => (spec.Mode.GlobalJob === undefined ? slot : nodeId));
-  const unfinishedTasks = [...slots.values()]
-    .filter((attempts) => attempts.every(({ status }) => status.state !== "complete"))
-    .flat();
+type Finding = Omit<Problem, "id" | "about" | "level">;
+
+/** Reports a job whose last run has failed, or whose current run cannot start or is being retried. */
+export function findJobProblems(view: View, service: Service): readonly Problem[] {
+  const { id, spec, runs } = service;
+  const tasks = [...view.tasksOfService(id)];
+  const finding = (runs && checkLastRun(spec.Name, runs, tasks)) ?? checkCurrentRun(view, service, tasks);
+  return finding === undefined
+    ? []
+    : [{ id: `run/${id}`, level: "error", about: { kind: "service", id, name: spec.Name }, ...finding }];
+}
+
+function checkLastRun(name: string, runs: JobRuns, tasks: readonly Task[]): Finding | undefined {
+  const lastRun = findLastRun(runs);
+  if (lastRun?.outcome !== "failed") return undefined;
+  const sinceSuccess = runs.history.slice(runs.history.findLastIndex(({ outcome }) => outcome === "complete") + 1);
+  const first = sinceSuccess.find(({ outcome }) => outcome === "failed") ?? lastRun;
+  return {
+    state: "failed",
+    title: `The last run of ${name} failed`,
+    cause: lastRun.error ?? "tasks failed",
+    since: first.endedAt ?? first.due,
+    command: `skein service logs ${name}`,
+    task: findLastFailedTask(tasks)?.id,
+    action: { kind: "logs" },
+  };
+}
+
+function checkCurrentRun(view: View, service: Service, tasks: readonly Task[]): Finding | undefined {
+  const name = service.spec.Name;
+  const unfinishedTasks = listUnfinishedTasks(service, tasks);
   const waitingTask = unfinishedTasks.find(
     ({ status, desiredState }) =>
       status.state === "pending" && status.error !== undefined && desiredState === "complete",
   );
-  // For a scheduled job, failures are reported from its run history rather than from its tasks.
-  const failedTask =
-    runs === undefined
-      ? unfinishedTasks.findLast((task) => hasFailed(task) && task.status.isInterrupted !== true)
-      : undefined;
-  const problemTask = waitingTask ?? failedTask;
-  if (problemTask === undefined) return [];
-  const name = spec.Name;
-  const taskWithLog = findLastFailedTask([problemTask]);
-  return [
-    {
-      id: `run/${id}`,
-      level: "error",
-      about: { kind: "service", id, name },
-      title: problemTask === waitingTask ? `Job ${name} cannot start` : `Job ${name} failed`,
-      cause: problemTask.status.error ?? "a task failed",
-      since: problemTask.status.timestamp,
-      command: `skein service ${problemTask === waitingTask ? "explain" : "logs"} ${name}`,
-      task: taskWithLog?.id,
-      action: suggestAction(view, problemTask, taskWithLog),
-    },
-  ];
+  if (waitingTask !== undefined)
+    return {
+      state: "pending",
+      title: `Job ${name} cannot start`,
+      cause: waitingTask.status.error ?? "",
+      since: waitingTask.meta.createdAt,
+      command: `skein service explain ${name}`,
+      action: suggestAction(view, waitingTask, undefined),
+    };
+  const failure = findRunFailure(service, tasks);
+  if (failure === undefined) return undefined;
+  const taskWithLog = findLastFailedTask(unfinishedTasks);
+  return {
+    state: failure.isRetrying ? "failing" : "failed",
+    title: `Job ${name} ${failure.isRetrying ? "is failing" : "failed"}`,
+    cause: failure.message,
+    since: failure.since,
+    command: `skein service logs ${name}`,
+    task: taskWithLog?.id,
+    action: suggestAction(view, failure.task, taskWithLog),
+  };
 }

@@ -15,17 +15,24 @@ const fullScanIntervalMs = 10_000;
  */
 export class ProblemTracker {
   readonly #changedServices = new Set<ServiceId>();
-  #hasNodeChanges = false;
+  #hasClusterChanges = false;
   #nodeProblems: readonly Problem[] = [];
   /** Contains only services that have problems. */
   #serviceProblems = new Map<ServiceId, readonly Problem[]>();
   #view: View | undefined;
   #lastFullScanAt = 0;
 
+  /** Whether a change since the last `read` may have changed the problems. */
+  get isOutdated(): boolean {
+    return (
+      this.#hasClusterChanges || this.#changedServices.size > 0 || this.#lastFullScanAt === Number.NEGATIVE_INFINITY
+    );
+  }
+
   add({ change, before }: CommittedChange): void {
     if (features.some(({ problemTables }) => problemTables?.includes(change.table)))
       this.#lastFullScanAt = Number.NEGATIVE_INFINITY;
-    if (change.table === "node") this.#hasNodeChanges = true;
+    if (change.table === "node" || change.table === "stack") this.#hasClusterChanges = true;
     if (change.table === "service") this.#changedServices.add(change.row?.id ?? (change.id as ServiceId)); // The cast is safe because this is a service change.
     const row = change.row ?? before;
     if (row !== undefined && "serviceId" in row) this.#changedServices.add(row.serviceId);
@@ -46,9 +53,9 @@ export class ProblemTracker {
         this.#setServiceProblems(id, service === undefined ? [] : findServiceProblems(view, service, now));
       }
     }
-    if (isFullScan || this.#hasNodeChanges) this.#nodeProblems = findNodeProblems(view, now);
+    if (isFullScan || this.#hasClusterChanges) this.#nodeProblems = findNodeProblems(view, now);
     this.#changedServices.clear();
-    this.#hasNodeChanges = false;
+    this.#hasClusterChanges = false;
     return sortBySeverity([...this.#nodeProblems, ...[...this.#serviceProblems.values()].flat()]);
   }
 

@@ -57,21 +57,6 @@ describe("service problems", () => {
     expect(found(fill)).toMatchObject([{ level: "error", title: "web is not running", cause: /preparing/ }]);
   });
 
-  test("use the time of the first in a series of failures as their start time", () => {
-    const manager = new FakeManager();
-    manager.put("service", web);
-    const ended = (id, state, minutes) =>
-      task(id, state, {
-        slot: 1,
-        meta: { version: 1, createdAt: sample.at + minutes * 60_000, updatedAt: 0 },
-        status: { state, timestamp: sample.at + minutes * 60_000 + 1, message: "", error: "exit 3" },
-      });
-    for (const row of [ended("1", "shutdown", 0), ended("2", "failed", 5), ended("3", "failed", 6)])
-      manager.put("task", row);
-    manager.put("task", { ...ended("4", "starting", 7), restart: { attempt: 2, error: "exit 3" } });
-    expect(findProblems(manager.view(), now)[0]?.since).toBe(sample.at + 5 * 60_000 + 1);
-  });
-
   test.each([
     ["paused", "The update of web is paused", "skein service rollback web"],
     ["rollback_paused", "The rollback of web is paused", "skein service ps --no-trunc web"],

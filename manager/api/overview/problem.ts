@@ -7,9 +7,8 @@ import { getHostname } from "../../../model/node/description.ts";
 import { type Node, versionLabel } from "../../../model/node/node.ts";
 import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { getServingService, isHeld } from "../../../model/release/hold.ts";
-import { findLastRun } from "../../../model/service/job-run.ts";
-import { getMode, type Service } from "../../../model/service/service.ts";
-import type { Notice } from "../../features/feature.ts";
+import { isJob, type Service } from "../../../model/service/service.ts";
+import type { Feature, Notice } from "../../features/feature.ts";
 import { features } from "../../features/registry.ts";
 import { findCertificateProblems } from "./certificate-problem.ts";
 import { findClockProblems } from "./clock-problem.ts";
@@ -23,7 +22,6 @@ import {
 } from "./node-problem.ts";
 import { findQuorumProblems } from "./quorum-problem.ts";
 import { findRecoveryProblems } from "./recovery-problem.ts";
-import { findLastFailedTask } from "./task-action.ts";
 import { findTaskProblems } from "./task-problem.ts";
 import { findPausedUpdateProblem, findRollbackProblems } from "./update-problem.ts";
 
@@ -57,9 +55,13 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
     ...findQuorumProblems(nodes, now),
     ...checkVersions(nodes),
     ...findCertificateProblems(view, now),
-    ...features.flatMap(({ findClusterProblems }) => findClusterProblems?.(view, now) ?? []),
+    ...features.flatMap((feature) => addTopic(feature, feature.findClusterProblems?.(view, now))),
     ...findRecoveryProblems(view, now),
   ];
+}
+
+function addTopic({ problemTopic: topic }: Feature, problems: readonly Problem[] = []): readonly Problem[] {
+  return topic === undefined ? problems : problems.map((problem) => ({ ...problem, topic }));
 }
 
 function checkNode(node: Node): readonly Problem[] {
@@ -113,41 +115,19 @@ export function findServiceProblems(view: View, service: Service, now: Instant):
     ...findHoldProblems(service, now),
     ...findWorkloadProblems(view, service, now),
     ...findRollbackProblems(service),
-    ...features.flatMap((feature) => feature.findServiceProblems?.(view, service, now) ?? []),
+    ...features.flatMap((feature) => addTopic(feature, feature.findServiceProblems?.(view, service, now))),
   ];
 }
 
 function findWorkloadProblems(view: View, service: Service, now: Instant): readonly Problem[] {
-  const { id, spec, runs } = service;
-  const name = spec.Name;
-  const about = { kind: "service", id, name } as const;
   const reportedSlots = features.flatMap((feature) => feature.listReportedSlots?.(view, service) ?? []);
   if (isHeld(service)) return findTaskProblems(view, getServingService(service), now, reportedSlots);
   const pausedUpdate = findPausedUpdateProblem(service);
   if (pausedUpdate !== undefined) {
     // The paused update explains missing tasks, but it must not hide an outage.
-    const isJob = getMode(spec.Mode).kind.endsWith("job");
-    const taskProblems = isJob ? [] : findTaskProblems(view, service, now, reportedSlots);
+    const taskProblems = isJob(service.spec) ? [] : findTaskProblems(view, service, now, reportedSlots);
     return [pausedUpdate, ...taskProblems.filter(({ level }) => level === "error")];
   }
-  const lastRun = runs && findLastRun(runs);
-  if (lastRun?.outcome === "failed") {
-    const since = lastRun.endedAt ?? lastRun.due;
-    const cause = lastRun.error ?? "tasks failed";
-    return [
-      {
-        id: `run/${id}`,
-        level: "error",
-        about,
-        title: `The last run of ${name} failed`,
-        cause,
-        since,
-        command: `skein service logs ${name}`,
-        task: findLastFailedTask([...view.tasksOfService(id)])?.id,
-        action: { kind: "logs" },
-      },
-    ];
-  }
-  if (getMode(spec.Mode).kind.endsWith("job")) return findJobProblems(view, service, [...view.tasksOfService(id)]);
+  if (isJob(service.spec)) return findJobProblems(view, service);
   return findTaskProblems(view, service, now, reportedSlots);
 }

@@ -152,7 +152,8 @@ function summarizeService(service: Service): LiveService | undefined {
   if (removedAt !== undefined || attachedTo !== undefined) return undefined;
   const { ContainerSpec } = spec.TaskTemplate;
   const mode = getMode(spec.Mode);
-  const routeReferences = listRouteReferences(getServiceSettings(spec).routes).map(({ kind, name }) => ({
+  const { routes } = getServiceSettings(spec);
+  const routeReferences = listRouteReferences(routes).map(({ kind, name }) => ({
     kind,
     name,
   }));
@@ -176,7 +177,7 @@ function summarizeService(service: Service): LiveService | undefined {
     ports: endpoint.ports.map(
       ({ PublishedPort, TargetPort, Protocol }) => `${PublishedPort}→${TargetPort}/${Protocol}`,
     ),
-    ...(getServiceSettings(spec).routes.length > 0 && { hasRoutes: true }),
+    ...(routes.length > 0 && { hasRoutes: true, hosts: [...new Set(routes.flatMap(({ hosts }) => hosts))] }),
     ...(routeReferences.length > 0 && { routeReferences }),
     networks: (spec.TaskTemplate.Networks ?? spec.Networks ?? []).map(({ Target }) => Target),
     secrets: (ContainerSpec.Secrets ?? []).map(({ SecretID }) => SecretID),

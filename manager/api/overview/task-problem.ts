@@ -24,6 +24,7 @@ import {
   isTerminal,
   type Task,
 } from "../../../model/task/task.ts";
+import { getSlotVolumes } from "../../volume/slot-data.ts";
 import { countTasks, omitStoppingTasksOnDownNodes } from "../convert/service.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
@@ -107,6 +108,7 @@ function checkRoutePorts(service: Service, tasks: readonly Task[]): Finding | un
   const isServed = tasks.some((other) => isAvailable(other) && getClosedPorts(service, other) === undefined);
   return {
     level: isServed ? "warning" : "error",
+    state: isServed ? "degraded" : "not ready",
     title: `${isServed ? `A task of ${name}` : name} does not accept the requests of its route`,
     cause: describeClosedPorts(closed),
     since: task.status.timestamp,
@@ -118,7 +120,7 @@ function checkRoutePorts(service: Service, tasks: readonly Task[]): Finding | un
 
 function checkIsolation(view: View, service: Service): Finding | undefined {
   const isolation = describeIsolatedService(view, service);
-  return isolation && { ...isolation, level: "error", command: "skein doctor" };
+  return isolation && { ...isolation, level: "error", state: "unreachable", command: "skein doctor" };
 }
 
 function checkMissingTasks(
@@ -138,12 +140,22 @@ function checkMissingTasks(
   const some = hasUnconfirmed ? "are confirmed as running" : "are running";
   return {
     level: running === 0 ? "error" : "warning",
+    state: running === 0 ? "not running" : "degraded",
     title: running === 0 ? `${name} ${none}` : `${name}: ${running} of ${desired} tasks ${some}`,
     cause,
-    since: task.away ?? (isDesiredAlive(task) ? getFailureStartTime(task, tasks) : task.status.timestamp),
+    since: task.away ?? (isDesiredAlive(task) ? getFailureStartTime(task) : task.status.timestamp),
     command: `skein service ${suggestCommand(task)} ${name}`,
     ...getNextStep(view, task, tasks),
+    ...getUnavailableVolumes(view, service, task),
   };
+}
+
+/** A task that waits for the down node with its data needs a recovery of its volumes. */
+function getUnavailableVolumes(view: View, service: Service, task: Task): Pick<Problem, "topic" | "volumes"> {
+  const nodeId = task.homeId ?? (task.away === undefined ? undefined : task.nodeId);
+  if (nodeId === undefined || view.node(nodeId)?.status.state === "ready") return {};
+  const volumes = getSlotVolumes(view, service, task.slot, nodeId);
+  return volumes.length === 0 ? {} : { topic: "volumes", volumes };
 }
 
 function findCause(
@@ -318,24 +330,18 @@ function checkCrashLoop(view: View, name: string, tasks: readonly Task[], now: I
   return (
     unstableTask && {
       level: "warning",
+      state: "failing",
       title: `Tasks of ${name} are failing repeatedly`,
       cause: getError(unstableTask),
-      since: getFailureStartTime(unstableTask, tasks),
+      since: getFailureStartTime(unstableTask),
       command: `skein service logs ${name}`,
       ...getNextStep(view, unstableTask, tasks),
     }
   );
 }
 
-/** Returns the time of the first failure since the slot last had a task that ran for a minute. */
-function getFailureStartTime(task: Task, tasks: readonly Task[]): Instant {
-  let start = task.meta.createdAt;
-  for (const previous of getPreviousTasks(task, tasks)) {
-    if (!hasFailed(previous)) break;
-    start = previous.status.timestamp;
-    if (getRunMs(previous.status) >= startTimeoutMs) break;
-  }
-  return start;
+function getFailureStartTime({ restart, meta }: Task): Instant {
+  return restart?.since ?? meta.createdAt;
 }
 
 /** Returns the slot's earlier tasks, newest first. */

@@ -47,6 +47,7 @@ export function findRollbackProblems(service: Service): readonly Problem[] {
     id: `rollback/${service.id}/${at}`,
     level: "warning",
     about: { kind: "service", id: service.id, name },
+    state: "rolled back",
     title:
       stage === undefined
         ? `The update of ${name} failed and was rolled back`

@@ -192,7 +192,8 @@ function formatNoOpWarning({ spec }: Service): string {
 }
 
 async function listRuns(manager: ReadBackend, { params }: Call): Promise<ApiResponse> {
-  return json(200, convertRuns(findService(manager.view(), params["id"] ?? "")));
+  const service = findService(manager.view(), params["id"] ?? "");
+  return json(200, convertRuns(service, [...manager.view().tasksOfService(service.id)]));
 }
 
 function parseSpec(call: Call): ServiceSpec {

@@ -13,6 +13,7 @@ export const backups: Feature = {
   createLocalRoutes: localRebuildRoutes,
   findServiceProblems: findServiceBackupProblems,
   findRolloutWarning: describeFailedBackup,
+  problemTopic: "backups",
   problemTables: ["backupSchedule", "backupTarget"],
   findClusterProblems: (view, now) => [
     ...findUnprotectedData(view, now),

@@ -16,6 +16,7 @@ import {
 import { getServingService } from "../../../model/release/hold.ts";
 import { describeMissingData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { findLastNode, getSlotVolumes } from "../../volume/slot-data.ts";
 import { findScheduledTarget } from "./covered-services.ts";
 import { getScheduleRepository } from "./known-repositories.ts";
 import { describeAmbiguousDump, isDumpAmbiguous } from "./restore-plan.ts";
@@ -29,6 +30,8 @@ interface ProblemSubject {
   /** The arguments to pass to `skein backup run` in order to run this backup. */
   readonly selector: string;
   readonly labels: Labels;
+  /** Returns the volumes in the backups of one slot, or of all slots. */
+  readonly listVolumes?: (slot?: number) => readonly string[];
 }
 
 /** Reports a problem if a backup run has failed, or if the last successful backup is too old. */
@@ -44,7 +47,8 @@ export function findServiceBackupProblems(view: View, service: Service, now: Ins
     const command = `skein service inspect ${name}`;
     return [{ id: `backup-policy/${id}`, level: "error", about, title, cause, since: meta.updatedAt, command }];
   }
-  const subject = { about, name, policy, selector: name, labels: spec.Labels };
+  const listVolumes = (slot?: number): readonly string[] => listBackedUpVolumes(view, service, policy.sources, slot);
+  const subject = { about, name, policy, selector: name, labels: spec.Labels, listVolumes };
   const problems = checkSchedule(view, view.backupSchedule(id), subject, now);
   if (policy.command === undefined || !isDumpAmbiguous(spec)) return problems;
   const title = `The backups of ${name} contain only a dump, and none of the files in its volumes`;
@@ -63,6 +67,20 @@ export function findClusterBackupProblems(view: View, target: BackupTarget, now:
     labels: {},
   };
   return checkSchedule(view, view.backupSchedule(getScheduleId(undefined, id)), subject, now);
+}
+
+/** A mount source with a template stands for the volumes of all slots. */
+function listBackedUpVolumes(
+  view: View,
+  service: Service,
+  sources: readonly string[],
+  slot?: number,
+): readonly string[] {
+  const nodeId = slot === undefined ? undefined : findLastNode(view, { service, slot });
+  if (slot === undefined || nodeId === undefined) return sources;
+  return getSlotVolumes(view, service, slot, nodeId).filter((name) =>
+    sources.some((source) => source === name || source.includes("{{")),
+  );
 }
 
 function describeInvalidPolicy(service: Service): string {
@@ -87,18 +105,30 @@ function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Pro
       ...checkFindings(id, status, slotSubject),
       ...(allowsLocal ? [] : checkLocation(id, status, slotSubject)),
       ...(isSuspended ? [] : checkAge(id, status, slotSubject, now)),
-    ];
+    ].map((problem) => ({ ...problem, volumes: subject.listVolumes?.(Number(slot)) }));
   });
   return [...slotProblems, ...(row === undefined ? [] : checkDamage(view, row, subject))];
 }
 
-function checkDamage(view: View, row: BackupSchedule, { about, name, selector }: ProblemSubject): Problem[] {
+function checkDamage(view: View, row: BackupSchedule, subject: ProblemSubject): Problem[] {
+  const { about, name, selector, listVolumes } = subject;
   const [target, repository] = [row.target, getScheduleRepository(view, row) ?? ""];
   const since = view.backupTarget(target)?.damagedRepositories?.[repository]?.at;
   if (since === undefined) return [];
   const title = `The backup repository of ${name} is damaged`;
   const [cause, command] = [formatDamageFix({ target, repository }), `skein backup run ${selector}`];
-  return [{ id: `verify-failed/repository/${row.id}`, level: "error", about, title, cause, since, command }];
+  return [
+    {
+      id: `verify-failed/repository/${row.id}`,
+      level: "error",
+      about,
+      volumes: listVolumes?.(),
+      title,
+      cause,
+      since,
+      command,
+    },
+  ];
 }
 
 function checkFailures(

@@ -13,7 +13,7 @@ import { isRunning, type Task } from "../../../model/task/task.ts";
 /** A start, an election and a switchover all cause these states briefly. */
 const graceMs = { unready: 60_000, noPrimary: 30_000, twoPrimaries: 5_000 } as const;
 
-type Finding = Pick<Problem, "level" | "title" | "cause" | "since" | "task">;
+type Finding = Pick<Problem, "level" | "state" | "title" | "cause" | "since" | "task">;
 
 export function findCheckProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec } = service;
@@ -58,6 +58,7 @@ function checkReadiness(view: View, name: string, running: readonly Task[], now:
   const subject = unready.length === 1 ? `A task of ${name} is` : `${unready.length} tasks of ${name} are`;
   return {
     level: isServed ? "warning" : "error",
+    state: isServed ? "degraded" : "not ready",
     title: `${isServed ? subject : `${name} is`} not ready`,
     cause: `the ready check of ${describeTask(view, task)} fails: ${task.status.checks?.ready?.output}`,
     since: getSince(task),
@@ -85,7 +86,7 @@ function checkPrimary(view: View, name: string, running: readonly Task[], now: I
   if (now - since < graceMs.noPrimary) return undefined;
   const output = task.status.checks?.primary?.output ?? "its node has reported no result";
   const cause = `no reachable task passes the primary check; ${describeTask(view, task)}: ${output}`;
-  return { level: "error", title: `${name} has no primary`, cause, since, task: task.id };
+  return { level: "error", state: "no primary", title: `${name} has no primary`, cause, since, task: task.id };
 }
 
 function describeTask(view: View, { slot, nodeId }: Task): string {

@@ -14,6 +14,7 @@ export const ingress: Feature = {
     return Routes.length > 0 ? { Routes } : {};
   },
   findServiceProblems: findRouteCertificateProblems,
+  problemTopic: "routes",
   problemTables: ["certificate"],
   findClusterProblems: (view) => [...findProxyProblems(view), ...findDnsProblems(view)],
   loadMetrics: () => import("./api/metrics.ts"),

@@ -11,6 +11,7 @@ export const moves: Feature = {
     const Warnings = findKeptCopyProblems(view, service).map(({ title, cause }) => `${title}: ${cause}`);
     return Warnings.length === 0 ? {} : { Warnings };
   },
+  problemTopic: "volumes",
   // `findServiceProblems` skips stopped services, but stopping the service is only the first step of the fix.
   findClusterProblems: (view) => [...view.services()].flatMap((service) => findKeptCopyProblems(view, service)),
 };

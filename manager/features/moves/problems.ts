@@ -22,6 +22,7 @@ export function findKeptCopyProblems(view: View, service: Service): readonly Pro
       id: `move-copy/${service.id}/${id}`,
       level: "warning",
       about: { kind: "service", id: service.id, name },
+      volumes: copy.kept.map((volume) => volume.name),
       title: `Check the data of ${name} after a failed move`,
       cause: `the service does not use ${describeFailedMoveCopy(service, copy)}. ${cleanup}`,
       since: completeAt ?? since,

@@ -1,11 +1,13 @@
 import type { ClusterRoute } from "../../api/call.ts";
 import type { Feature } from "../feature.ts";
 import { findFailureNotices } from "./notices.ts";
+import { findStackProblems } from "./problems.ts";
 
 /** Applies stack deploys in order, and keeps their history. */
 export const stacks: Feature = {
   loadManager: () => import("./manager.ts"),
   findNotices: findFailureNotices,
+  findClusterProblems: findStackProblems,
   createRoutes: () => [
     createRoute("status", "getStatus"),
     createRoute("revisions", "listRevisions"),

@@ -16,6 +16,7 @@ export const standby: Feature = {
     ...findStandbyProblems(view, service, now),
     ...findLostWriteProblems(view, service, now),
   ],
+  problemTopic: "volumes",
   listReportedSlots: listFailoverSlots,
   loadMetrics: () => import("./api/metrics.ts"),
 };

@@ -34,6 +34,7 @@ export function findLostWriteProblems(view: View, service: Service, now: Instant
       id: `lost-writes/${id}/${failover.slot}`,
       level: "warning",
       about: { kind: "service", id, name: spec.Name },
+      volumes: getSlotVolumes(view, service, failover.slot, failover.from),
       title: `The data of ${spec.Name} from before its failover is available again`,
       cause,
       since: failover.endedAt,

@@ -43,6 +43,7 @@ export function getNextRestart(
   const restart = {
     attempt,
     error: (error ?? message).slice(0, maxErrorLength),
+    since: getOutageStart(ended),
     ...(isStartFailure(ended) && { ...(failedOn && { failedOn }), ...(hasRun && { hasRun }) }),
   };
   const maxDelayMs = (isDown && hasRun) || failedOnFullDisk(ended) ? backOff.outageDelayMs : backOff.maxDelayMs;
@@ -55,7 +56,16 @@ export function getNextRestart(
 export function getRestartAfterMove(moved: Task, service: Service, now: Instant): NextRestart {
   const { restart } = moved;
   const keepsCount = restart !== undefined && !wasStable(moved, getServiceSettings(service.spec).backOff, now);
-  return { delayMs: 0, ...(keepsCount && { restart: omit(restart, ["failedOn"]) }) };
+  return { delayMs: 0, ...(keepsCount && { restart: omit(restart, ["failedOn", "since"]) }) };
+}
+
+/** A task that runs this long ends an outage of its service. */
+const recoveryMs = 60_000;
+
+/** The outage of a job lasts until a task completes, however long its tasks run. */
+function getOutageStart({ status: { timestamp, runningAt = timestamp }, restart, jobIteration }: Task): Instant {
+  const hasRecovered = jobIteration === undefined && timestamp - runningAt >= recoveryMs;
+  return hasRecovered ? timestamp : (restart?.since ?? timestamp);
 }
 
 function provesStart(task: Task): boolean {

@@ -6,10 +6,12 @@ import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { buildProxyState } from "../../../ingress/assigned-state.ts";
 import type { IngressProxy } from "../../../ingress/io/proxy.ts";
+import { describeCommonFailure, RouteFailureDetector } from "../../../ingress/route-failures.ts";
 import { proxyPorts } from "../../../model/http/claims.ts";
 import {
   type AccessLogEntry,
   type AccessLogRequest,
+  type FailingRoute,
   getEndTime,
   type ProxyHealth,
   type ProxyStatus,
@@ -76,6 +78,9 @@ const updateReplyMs = 1_000;
 const maxRejections = 32;
 const maxReasonLength = 300;
 const maxLoadingRoutes = 100;
+const maxFailingRoutes = 32;
+/** How often the routes' counters are read to detect failing requests. */
+const failureCheckIntervalMs = 5_000;
 
 /** Keeps the node's ingress proxy in sync with the assignments. Proxy failures are reported, but never affect tasks. */
 export class ProxyController {
@@ -83,6 +88,11 @@ export class ProxyController {
   readonly #job = new CoalescedJob(() => this.#reconcile());
   /** A separate job, because probes take seconds and must not delay route updates. */
   readonly #frozenCheck = new CoalescedJob(() => this.#abortFrozenRequests());
+  /** A separate job, because reading the counters of many routes must not delay route updates. */
+  readonly #failureCheck = new CoalescedJob(() => this.#checkFailures());
+  readonly #failures = new RouteFailureDetector();
+  #failingRoutes: readonly FailingRoute[] = [];
+  #failuresCheckedAt = 0;
   #driver: ProxyDriver | undefined;
   #assignments: Assignments = new Map();
   /**
@@ -188,6 +198,7 @@ export class ProxyController {
         if (this.#hasLeaderAssignments && this.#options.isRoutingCurrent()) await this.#driver?.renewLease();
       } else {
         this.#acmeThumbprint = undefined;
+        this.#failures.setRoutes([]);
         await this.remove();
         this.#setHealth({});
       }
@@ -199,6 +210,7 @@ export class ProxyController {
     const secondaries = [...assignments.values()].flatMap((item) => (item.kind === "routes" && item.secondaries) || []);
     await this.#abortLostRequests(new Set([...unresponsiveAddresses, ...secondaries]));
     if (this.#hasRoutes) void this.#frozenCheck.request(); // `#abortFrozenRequests` never rejects.
+    if (this.#hasRoutes) void this.#failureCheck.request(); // `#checkFailures` never rejects.
     const needsCheck = this.#hasRoutes || this.#health.error !== undefined;
     if (needsCheck && !signal.aborted) this.#timer = setTimeout(() => this.#request(), checkIntervalMs);
   }
@@ -212,17 +224,39 @@ export class ProxyController {
     const witnesses = listWitnessAddresses(assignments);
     const all = [...rejections, ...(await driver.apply({ ...state, witnesses }, () => this.#isOutdated))];
     this.#acmeThumbprint = state.acmeThumbprint;
+    this.#failures.setRoutes(state.routes);
     this.#reportRoutes(driver, all.slice(0, maxRejections).map(truncateReason));
   }
 
   #reportRoutes(driver: ProxyDriver, rejections: readonly Rejection[]): void {
     const loadingRoutes = driver.listLoadingRoutes().slice(0, maxLoadingRoutes);
     const outdatedVersion = driver.getOutdatedVersion();
+    const failingIds = new Set(this.#failures.listFailing().map(({ id }) => id));
+    const failingRoutes = this.#failingRoutes.filter(({ id }) => failingIds.has(id));
     this.#setHealth({
       ...(outdatedVersion !== undefined && { outdatedVersion }),
       ...(rejections.length > 0 && { rejections }),
       ...(loadingRoutes.length > 0 && { loadingRoutes }),
+      ...(failingRoutes.length > 0 && { failingRoutes }),
     });
+  }
+
+  /** The next health check reports the result. A route keeps its first reason, because each report is a Raft write. */
+  async #checkFailures(): Promise<void> {
+    const [driver, now] = [this.#driver, Date.now()];
+    if (driver === undefined || Math.abs(now - this.#failuresCheckedAt) < failureCheckIntervalMs) return;
+    this.#failuresCheckedAt = now;
+    try {
+      this.#failures.record(await driver.getStatistics(), now);
+      const failing = this.#failures.listFailing().slice(0, maxFailingRoutes);
+      const known = new Map(this.#failingRoutes.map((route) => [`${route.id} ${route.since}`, route]));
+      const log = failing.every(({ id, since }) => known.has(`${id} ${since}`)) ? [] : await driver.getAccessLog();
+      this.#failingRoutes = failing.map(
+        ({ id, since }) => known.get(`${id} ${since}`) ?? { id, since, reason: describeCommonFailure(log, id) },
+      );
+    } catch {
+      // HAProxy is reloading or has exited. The health check reports an exit, and the counters survive both.
+    }
   }
 
   /**

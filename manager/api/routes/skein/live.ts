@@ -57,6 +57,7 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
   const stop = context.node.onCommit((committed) => {
     for (const change of committed) tracker.add(change);
     changes.add(committed);
+    if (tracker.isOutdated) changes.wake();
   });
   try {
     const draftKey = deriveDraftKey(context.node.appliedRows(), caller);
@@ -89,7 +90,7 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
         managersFetchedAt = now;
         yield encodeJsonLine({ kind: "alive", now, ...(await fetchManagerStatus(context, call)) });
       }
-      await changes.wait(keepaliveMs);
+      if (view === undefined || !tracker.isOutdated) await changes.wait(keepaliveMs);
       await wait(batchDelayMs, signal);
     }
   } catch (error) {
@@ -159,6 +160,10 @@ class PendingChanges {
     }
     const hasClusterChange = committed.some(({ change }) => change.table === "cluster");
     if (this.#changedIds.size > 0 || committed.length === 0 || hasClusterChange) this.#wake();
+  }
+
+  wake(): void {
+    this.#wake();
   }
 
   clear(): void {

@@ -21,7 +21,7 @@ export function findRouteCertificateProblems(view: View, service: Service, now: 
   return listServiceCertificates(view, routes).flatMap((state) => checkCertificate(service, state, now));
 }
 
-/** Reports proxies that are not running, as well as routes and certificates that a proxy has rejected. */
+/** Reports proxies that are not running, routes and certificates that a proxy has rejected, and failing routes. */
 export function findProxyProblems(view: View): readonly Problem[] {
   const services = listVisibleServices(view).filter(({ spec }) => getServiceSettings(spec).routes.length > 0);
   if (services.length === 0) return [];
@@ -30,7 +30,10 @@ export function findProxyProblems(view: View): readonly Problem[] {
   return [
     ...checkProxies(view, reports, since),
     ...services.flatMap((service) =>
-      getServiceSettings(service.spec).routes.flatMap((route) => checkRejections(reports, service, route)),
+      getServiceSettings(service.spec).routes.flatMap((route) => [
+        ...checkRejections(reports, service, route),
+        ...checkRequests(reports, service, route),
+      ]),
     ),
   ];
 }
@@ -86,6 +89,27 @@ export function checkRejections(reports: ProxyReports, service: Service, route: 
       cause: first.reason,
       reporter: first.node.id,
       since: service.meta.updatedAt,
+    },
+  ];
+}
+
+export function checkRequests(reports: ProxyReports, service: Service, route: HttpRoute): readonly Problem[] {
+  const failures = reports.listFailures(service.id, route);
+  const [first] = failures;
+  if (first === undefined) return [];
+  const nodes = reports.nodes.length > 1 ? ` through ${formatHostnames(failures.map(({ node }) => node))}` : "";
+  return [
+    {
+      ...describeService(service),
+      id: `requests/${getRouteId(service.id, route)}`,
+      level: "error",
+      state: "requests failing",
+      title: `Requests to ${route.hosts[0]}${route.path === "/" ? "" : route.path} are failing`,
+      cause: `most requests${nodes} get ${first.reason}`,
+      reporter: first.node.id,
+      since: first.since,
+      command: `skein route logs ${service.spec.Name}`,
+      action: { kind: "requests" },
     },
   ];
 }

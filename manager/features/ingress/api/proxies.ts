@@ -1,10 +1,14 @@
 import type { View } from "../../../../model/cluster/view.ts";
 import { listIngressNodes } from "../../../../model/http/ingress-node.ts";
-import type { Rejection } from "../../../../model/http/node-status.ts";
+import type { FailingRoute, Rejection } from "../../../../model/http/node-status.ts";
 import { getAllHosts, getRouteId, type HttpRoute } from "../../../../model/http/route.ts";
 import { isDownOrLocked, type Node } from "../../../../model/node/node.ts";
 
 export interface NodeRejection extends Rejection {
+  readonly node: Node;
+}
+
+interface NodeFailure extends FailingRoute {
   readonly node: Node;
 }
 
@@ -16,6 +20,7 @@ export class ProxyReports {
   /** The nodes that are down or locked. Their proxies may still run, with the last configuration that they received. */
   readonly staleNodes: readonly Node[];
   readonly #rejections: ReadonlyMap<string, readonly NodeRejection[]>;
+  readonly #failures: ReadonlyMap<string, readonly NodeFailure[]>;
 
   constructor(view: View) {
     const all = listIngressNodes(view);
@@ -26,6 +31,13 @@ export class ProxyReports {
       (node.description?.proxy?.rejections ?? []).map((rejection) => ({ ...rejection, node })),
     );
     this.#rejections = Map.groupBy(rejections, ({ kind, id }) => `${kind}/${id}`);
+    const failures = this.nodes.flatMap((node) =>
+      (node.description?.proxy?.failingRoutes ?? []).map((failure) => ({ ...failure, node })),
+    );
+    this.#failures = Map.groupBy(
+      failures.sort((left, right) => left.since - right.since),
+      ({ id }) => id,
+    );
   }
 
   /** Whether at least one proxy runs and has accepted the route. */
@@ -39,6 +51,11 @@ export class ProxyReports {
     if (route.authSecretName === undefined) return false;
     const id = getRouteId(serviceId, route);
     return this.nodes.some((node) => node.description?.proxy?.loadingRoutes?.includes(id) === true);
+  }
+
+  /** Returns the reports of the nodes on which most requests of this route fail, oldest first. */
+  listFailures(serviceId: string, route: HttpRoute): readonly NodeFailure[] {
+    return this.#failures.get(getRouteId(serviceId, route)) ?? [];
   }
 
   /** Returns the errors from nodes whose proxy rejected this route or a certificate for one of its hosts. */

@@ -20,13 +20,15 @@ import { getStackName } from "../../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { formatHostnames } from "../../../../model/node/description.ts";
+import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { isUnconfirmed, selectBackends } from "../../../../model/task/backends.ts";
 import { type ClosedPorts, describeClosedPorts } from "../../../../model/task/closed-ports.ts";
 import type { Task } from "../../../../model/task/task.ts";
-import { countRunning } from "../../../api/overview/task-problem.ts";
+import { countRunning, findTaskProblems } from "../../../api/overview/task-problem.ts";
+import { findCheckProblems } from "../../checks/problems.ts";
 import { type CertificateState, getIssuerName, listRouteCertificates } from "./certificates.ts";
-import { checkCertificate, checkProxies, checkRejections } from "./problems.ts";
+import { checkCertificate, checkProxies, checkRejections, checkRequests } from "./problems.ts";
 import { ProxyReports } from "./proxies.ts";
 
 /**
@@ -64,13 +66,23 @@ export function summarizeRoutes(
     const { routes } = getServiceSettings(service.spec);
     const tasks = [...view.tasksOfService(service.id)];
     const desired = isStopped(service.spec) ? 0 : countRunning(view, service, tasks).desired;
+    const unconfirmed = describeUnconfirmedBackends(service, tasks);
     return routes.map((route): RouteSummary => {
       const ready = countReadyBackends(service, route, tasks);
       const authProblem = findAuthProblem(view, route);
       const portProblems = listPortProblems(service, route, tasks);
+      const isMissingTasks =
+        route.maintenance === undefined && portProblems.length === 0 && ready < Math.max(desired, 1);
+      const taskProblems = isMissingTasks && unconfirmed.length === 0 ? describeMissingTasks(view, service, now) : [];
       const certificates = listRouteCertificates(view, routes, route);
       const certificateProblems = certificates.flatMap((state) => checkCertificate(service, state, now));
-      const problems = [...certificateProblems, ...checkRejections(reports, service, route), ...proxyProblems];
+      const requestProblems = checkRequests(reports, service, route);
+      const problems = [
+        ...requestProblems,
+        ...certificateProblems,
+        ...checkRejections(reports, service, route),
+        ...proxyProblems,
+      ];
       const isServed = reports.isServed(service.id, route);
       const isLoadingUsers = reports.isLoadingUsers(service.id, route);
       const keptLabels = listKeptLabels(service).filter((label) =>
@@ -100,8 +112,9 @@ export function summarizeRoutes(
             certificateProblems.some(({ level }) => level === "error"),
           isPending: isLoadingUsers || certificates.some(({ validity }) => validity === undefined),
           hasBackends: ready > 0,
+          isFailing: requestProblems.length > 0,
           hasProblems:
-            problems.length + staleProblems.length > 0 ||
+            problems.length + staleProblems.length + taskProblems.length > 0 ||
             portProblems.some(({ isOverdue, wasOpen }) => isOverdue === true || wasOpen === true),
         }),
         ...(!isServed && { IsUnserved: true }),
@@ -122,13 +135,26 @@ export function summarizeRoutes(
           ...portProblems.map(
             (closed) => `A task of ${service.spec.Name} is not ready: ${describeClosedPorts(closed)}`,
           ),
+          ...taskProblems,
           ...problems.map(({ title, cause }) => `${title}: ${cause}`),
           ...staleProblems,
-          ...describeUnconfirmedBackends(service, tasks),
+          ...unconfirmed,
         ],
       };
     });
   });
+}
+
+/** Returns the reasons why a route has fewer backends than it should. A task that is starting normally needs no reason. */
+function describeMissingTasks(view: View, service: Service, now: Instant): readonly string[] {
+  const { Name: name, Mode } = service.spec;
+  if (isStopped(service.spec)) return [`${name} is stopped`];
+  if (Mode.Replicated?.Replicas === 0) return [`${name} is scaled to 0 replicas`];
+  const problems = [
+    ...findTaskProblems(view, getServingService(service), now, []),
+    ...findCheckProblems(view, service, now),
+  ];
+  return problems.map(({ title, cause }) => `${title}: ${cause}`);
 }
 
 function describeUnconfirmedBackends(service: Service, tasks: readonly Task[]): readonly string[] {
@@ -181,12 +207,13 @@ function listPortProblems(service: Service, route: HttpRoute, tasks: readonly Ta
 
 function getStatus(
   { maintenance }: HttpRoute,
-  state: Readonly<Record<"hasFailed" | "isPending" | "hasBackends" | "hasProblems", boolean>>,
+  state: Readonly<Record<"hasFailed" | "isPending" | "hasBackends" | "isFailing" | "hasProblems", boolean>>,
 ): RouteStatus {
   if (state.hasFailed) return "failed";
   if (state.isPending) return "pending";
   if (maintenance !== undefined) return "maintenance";
   if (!state.hasBackends) return "no-backends";
+  if (state.isFailing) return "failing";
   return state.hasProblems ? "degraded" : "ready";
 }
 

@@ -83,11 +83,17 @@ async function testAlert(manager: ManagerBackend, call: Call): Promise<ApiRespon
   const request = buildWebhookRequest(findAlert(manager, call), { kind: "greeting" });
   try {
     await post(request, call.signal);
-    return json(200, { Arrives: true } satisfies AlertTestResult);
   } catch (error) {
     call.signal.throwIfAborted();
     return json(200, { Arrives: false, Error: getErrorMessage(error) } satisfies AlertTestResult);
   }
+  const { id, told, notices, failure } = findAlert(manager, call);
+  if (failure !== undefined)
+    await manager.submit(
+      { kind: "recordAlertDelivery", id, told, ...(notices && { notices }), isGreeted: true },
+      call.signal,
+    );
+  return json(200, { Arrives: true } satisfies AlertTestResult);
 }
 
 /** Finds an alert webhook by ID or URL. */

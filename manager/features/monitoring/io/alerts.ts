@@ -56,7 +56,10 @@ export class AlertNotifier implements Job {
     const { view, clock, findProblems, findNotices } = this.#port;
     const alerts = listAlertReceivers(view());
     const [now, monotonic] = [clock.now(), clock.monotonic()];
-    const problems = findProblems(view(), now).filter(({ about }) => !isPreview(view(), about));
+    // Webhooks receive a failed stack revision as a notice.
+    const problems = findProblems(view(), now).filter(
+      ({ about }) => about.kind !== "stack" && !isPreview(view(), about),
+    );
     const ids = new Set(problems.map(({ id }) => id));
     const sentToAny = alerts.flatMap(({ told }) => told);
     const endedIds = sentToAny.filter((sent) => hasEnded(view(), ids, sent)).map(({ id }) => id);
@@ -73,7 +76,8 @@ export class AlertNotifier implements Job {
   async #notify(alert: Alert, update: AlertUpdate, signal: AbortSignal): Promise<void> {
     const { monotonic } = update;
     const backoff = this.#backoffs.get(alert.id);
-    if (backoff !== undefined && backoff.until > monotonic) return;
+    // A successful test clears the failure, which ends the backoff.
+    if (alert.failure !== undefined && backoff !== undefined && backoff.until > monotonic) return;
     let { told: notifiedIds, notices, isGreeted } = alert;
     let failure: string | undefined;
     const send = async (message: AlertMessage): Promise<void> =>
