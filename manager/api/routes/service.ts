@@ -24,6 +24,7 @@ import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
 import { jsonList } from "../http/json-list.ts";
 import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
+import { createRowResponder } from "../http/row-response.ts";
 import { pinStoredImage, rejectAmbiguousImage } from "../image/pin.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import { keepExtensionLabels } from "./extension-labels.ts";
@@ -117,13 +118,15 @@ function withSpecWarnings(
   };
 }
 
+const respondWithService = createRowResponder(inspectService);
+
 async function getService(manager: ReadBackend, { params, query, headers }: Call): Promise<ApiResponse> {
   const insertDefaults = parseStrictBoolean(query, "insertDefaults");
   const service = findService(manager.view(), params["id"] ?? "");
   const isForDockerCli = headers["user-agent"]?.startsWith("Docker-Client/") === true;
   const wasLastUpdateNoOp = manager.wasLastUpdateNoOp(service);
   const order = insertDefaults ? getUpdateOrder(manager.view(), service) : undefined;
-  return json(200, inspectService(service, { insertDefaults, order, isForDockerCli, wasLastUpdateNoOp }));
+  return respondWithService(service, { insertDefaults, order, isForDockerCli, wasLastUpdateNoOp });
 }
 
 export async function handleUpdateService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
