@@ -177,10 +177,14 @@ export class Repository {
   /** Throws if an index file on the target is damaged. The cache hides this from a backup, but every restore would fail. */
   async checkIndex(): Promise<void> {
     const { restic, signal } = this.#options;
-    // The command takes a lock, because a prune replaces the index files.
-    await this.retryWhileLocked(() =>
-      restic.run({ args: ["list", "blobs", "--no-cache"], output: discardOutput(), signal }),
-    );
+    const args = ["list", "blobs", "--no-cache"];
+    try {
+      await restic.run({ args: [...args, "--no-lock"], output: discardOutput(), mayBeDeleted: () => true, signal });
+    } catch (error) {
+      if (!(error instanceof MissingFileError)) throw error;
+      // A prune is replacing the index files. Only this case is worth the 200 ms that restic waits for any lock.
+      await this.retryWhileLocked(() => restic.run({ args, output: discardOutput(), signal }));
+    }
   }
 
   /** Reads all data of the repository. Returns false if any of it is damaged or cannot be read. */
