@@ -3,13 +3,15 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 
 /** An update continues without its backup if the user has cancelled that backup, or has accepted its failure. */
-export function describeFailedBackup(view: View, { id, spec, specVersion }: ConfiguredService): string | undefined {
+export function describeFailedBackup(view: View, service: ConfiguredService): string | undefined {
+  const { id, spec, specVersion, previousSpecVersion } = service;
+  if (specVersion === previousSpecVersion) return undefined;
   const hasFailedBackup = [...view.backupRuns()].some(
-    ({ service, state, error, precedes }) =>
-      service?.id === id &&
+    ({ service: subject, state, error, precedes }) =>
+      subject?.id === id &&
       state === "failed" &&
       precedes?.kind === "update" &&
-      precedes.specVersion === specVersion - 1 &&
+      precedes.specVersion === previousSpecVersion &&
       (precedes.guardedImage === undefined || error === cancelledError),
   );
   return hasFailedBackup

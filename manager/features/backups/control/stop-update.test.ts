@@ -4,6 +4,7 @@ import { getRequestedService } from "../../../../model/release/hold.ts";
 import { automaticUpdateAuthor } from "../../../../model/service/follow.ts";
 import { isRunning } from "../../../../model/task/task.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
+import { describeFailedBackup } from "../rollout-warning.ts";
 import { minuteMs, Simulation } from "./test/simulation.ts";
 
 const deploy = (...options: readonly string[]): Simulation =>
@@ -56,6 +57,9 @@ test("refuses the next attempt, and continues without the backup once the user a
   expect(() => upgrade(simulation)).toThrow("may get the image postgres:17 without a backup");
   upgrade(simulation, { accept: [everyLoss] });
   expect(failBackup(simulation)).toBe("postgres:17");
+  expect(describeFailedBackup(simulation.state, getRequestedService(simulation.service))).toContain(
+    "continued without it",
+  );
 });
 
 test("never continues an automatic update without the backup", () => {

@@ -24,9 +24,9 @@ export function stopUpdate(draft: Draft, { service: subject, precedes }: BackupR
   const paused: UpdateStatus = {
     state: "paused",
     startedAt: updateStatus?.startedAt ?? now,
-    message: `update paused because ${cause}`,
+    message: `update paused: ${cause}`,
     failure: { cause },
     ...(hold && { hold: { ...hold, phase: isCanaryPhase(hold) ? "canary_failed" : "release_failed" } }),
   };
-  rollBack(draft, service, { kind: "rollBack", message: `${rolledBack} because ${cause}`, paused }, now);
+  rollBack(draft, service, { kind: "rollBack", message: `${rolledBack}: ${cause}`, paused }, now);
 }
