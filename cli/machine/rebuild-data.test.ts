@@ -54,6 +54,36 @@ test("does not retry a failed replica after an unrelated recovery", async () => 
   ).toEqual(["logs", "db", "web"]);
 });
 
+test.each([
+  ["in parallel", ["db", "site"], 2],
+  ["in turn if they have a volume with the same name", ["db", "db"], 1],
+])("recovers two lost nodes %s", async (_, volumes, expected) => {
+  const lost = new Map(volumes.map((volume, index) => [`s${index}`, volume]));
+  const running = new Set<string>();
+  let mostAtOnce = 0;
+  const read = (path: string): unknown => {
+    if (path.includes("?service=")) return [];
+    if (path === rebuildPath) {
+      const LostReplicas = [...lost].map(([Service, volume]) => {
+        return { Service, Slot: 1, NodeID: `node of ${Service}`, Volumes: [volume], Source: "backup" };
+      });
+      return { LostReplicas, PendingDumps: [] };
+    }
+    mostAtOnce = Math.max(mostAtOnce, running.size);
+    for (const names of [running, lost]) names.delete(path.split("/").at(-1) ?? "");
+    return { Kind: "recover", State: "complete", EndedAt: "now", Volumes: [] };
+  };
+  const recover = (path: string): unknown => {
+    const service = path.split("/").at(-2) ?? "";
+    running.add(service);
+    return { Runs: [service], Warnings: [] };
+  };
+  const cluster = { get: async (path: string) => read(path), post: async (path: string) => recover(path) } as NodeApi;
+  const session = { now: () => 0, signal: new AbortController().signal, log: () => undefined, sleep: async () => {} };
+  await restoreData(session, cluster, new Map());
+  expect([mostAtOnce, lost.size]).toEqual([expected, 0]);
+});
+
 test("spreads the data of lost nodes over the new nodes when the hostnames differ", () => {
   const successors = completeSuccessors(new Map([["m1", "a"]]), ["m1", "m2", "m3", "m4"], ["a", "b", "c"]);
   expect(Object.fromEntries(successors)).toEqual({ m1: "a", m2: "b", m3: "c", m4: "a" });

@@ -17,6 +17,7 @@ import { VolumeCluster } from "../harness/volume-cluster.ts";
 describe.runIf(hasMountNamespaces)("the backups of a stack", { timeout: 180_000 }, () => {
   const world = new VolumeCluster();
   const services = ["shop_db", "shop_web"];
+  const repository = { RESTIC_REPOSITORY: "", RESTIC_PASSWORD: "" };
   const cli = (line: string): Promise<Outcome> =>
     skein(line.split(" "), { host: `unix://${world.node("m1").socket}`, directory: world.cluster.directory });
   const getFile = (node: string, service: string): string => world.path(node, `${service}_data`, "base", "my file");
@@ -39,7 +40,9 @@ describe.runIf(hasMountNamespaces)("the backups of a stack", { timeout: 180_000 
     const TaskTemplate = { ContainerSpec: { Image: "busybox" } };
     await world.request("POST", "/services/create", { Name: "shop_worker", Labels, TaskTemplate });
     const [URL, Key] = [`${world.cluster.directory}/target`, await generateX25519Identity()];
-    createFastRepository(`${URL}/stacks/shop`, createHmac("sha256", Key).update("stacks/shop").digest("hex"));
+    repository.RESTIC_REPOSITORY = `${URL}/stacks/shop`;
+    repository.RESTIC_PASSWORD = createHmac("sha256", Key).update("stacks/shop").digest("hex");
+    createFastRepository(repository.RESTIC_REPOSITORY, repository.RESTIC_PASSWORD);
     const target = { Name: "nas", URL, Key, AllowLocal: true, SkipCheck: true };
     expect(await world.request("POST", "/skein/v1/backups/targets", target)).toMatchObject({
       body: { Warnings: expect.anything() },
@@ -76,6 +79,24 @@ describe.runIf(hasMountNamespaces)("the backups of a stack", { timeout: 180_000 
     const missing = await exportBackup("service=shop_web&path=/data/other");
     expect(missing.map(String)).toEqual(["400", expect.stringContaining("does not contain that path")]);
     expect((await cli("audit")).stdout).toContain("backup export");
+  });
+
+  test("asks for a backup's ID if the newest backup is from volumes that started empty", async () => {
+    const [newest, earlier] = (await world.request("GET", "/skein/v1/backups/snapshots?service=shop_db&warnings=true"))
+      .body.Backups;
+    const tag = (action: string): unknown =>
+      execFileSync(
+        "restic",
+        ["tag", "--no-cache", "--tag=service=shop_db", `${action}=data-since=${newest.CreatedAt}`],
+        {
+          env: { PATH: process.env["PATH"], ...repository },
+        },
+      );
+    tag("--add");
+    const stderr = expect.stringContaining(`--backup ${earlier.ID}`);
+    for (const line of ["backup restore --yes shop_db", "backup export shop_db"])
+      expect(await cli(line)).toMatchObject({ exitCode: 1, stderr });
+    tag("--remove");
   });
 
   test("recovers the services only after their node has failed", async () => {
