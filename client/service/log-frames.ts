@@ -37,6 +37,8 @@ type LogDetails = Omit<LogLine, "timestamp" | "text">;
 /** All lines of a task have the same details, which take far longer to parse than the rest of the line. */
 const parsedDetails = new Map<string, LogDetails>();
 const maxParsedDetails = 1_000;
+/** Comparing with the previous line is faster than hashing the details. */
+let previous: { readonly encoded: string; readonly parsed: LogDetails } | undefined;
 
 /** Parses a log line in the format "[timestamp] details text". */
 export function parseLogLine(line: string, hasTimestamp: boolean): LogLine {
@@ -45,13 +47,14 @@ export function parseLogLine(line: string, hasTimestamp: boolean): LogLine {
   const timestamp = hasTimestamp ? line.slice(0, start - 1) : undefined;
   if (end === -1 || (timestamp !== undefined && !/^\S+$/.test(timestamp))) throw createContextError(line);
   const encoded = line.slice(start, end);
-  let parsed = parsedDetails.get(encoded);
+  let parsed = encoded === previous?.encoded ? previous.parsed : parsedDetails.get(encoded);
   if (parsed === undefined) {
     if (/\s/.test(encoded)) throw createContextError(line);
     if (parsedDetails.size >= maxParsedDetails) parsedDetails.clear();
     parsed = parseDetails(encoded);
     parsedDetails.set(encoded, parsed);
   }
+  if (parsed !== previous?.parsed) previous = { encoded, parsed };
   const { nodeId, serviceId, taskId, taskName, details } = parsed;
   return { timestamp, nodeId, serviceId, taskId, taskName, details, text: line.slice(end + 1) };
 }

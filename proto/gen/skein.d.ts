@@ -3673,6 +3673,9 @@ export namespace skein {
             /** LogRequest ignoresCase. */
             ignoresCase: boolean;
 
+            /** LogRequest largeChunks. */
+            largeChunks: boolean;
+
             /**
              * Creates a new LogRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -3738,6 +3741,9 @@ export namespace skein {
 
                 /** LogRequest ignoresCase */
                 ignoresCase?: (boolean|null);
+
+                /** LogRequest largeChunks */
+                largeChunks?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4612,6 +4618,9 @@ export namespace skein {
 
             /** Calls ReadPoint. */
             readPoint: skein.v1.Managers.ReadPoint;
+
+            /** Calls ReadPoints. */
+            readPoints: skein.v1.Managers.ReadPoints;
         }
 
         namespace Managers {
@@ -4728,6 +4737,25 @@ export namespace skein {
               readonly responseType: "ReadPointResponse";
               readonly requestStream: undefined;
               readonly responseStream: undefined;
+            };
+
+            /**
+             * Callback as used by {@link skein.v1.Managers#readPoints}.
+             * @param error Error, if any
+             * @param [response] ReadPointResponse
+             */
+            type ReadPointsCallback = (error: (Error|null), response?: skein.v1.ReadPointResponse) => void;
+
+            /** Calls ReadPoints. */
+            type ReadPoints = {
+              (request: skein.v1.IReadPointRequest, callback: skein.v1.Managers.ReadPointsCallback): void;
+              (request: skein.v1.IReadPointRequest): Promise<skein.v1.ReadPointResponse>;
+              readonly name: "ReadPoints";
+              readonly path: "/skein.v1.Managers/ReadPoints";
+              readonly requestType: "ReadPointRequest";
+              readonly responseType: "ReadPointResponse";
+              readonly requestStream: true;
+              readonly responseStream: true;
             };
         }
 

@@ -8813,6 +8813,7 @@ export const skein = $root.skein = (() => {
              * @property {string|null} [since] LogRequest since
              * @property {string|null} [search] LogRequest search
              * @property {boolean|null} [ignoresCase] LogRequest ignoresCase
+             * @property {boolean|null} [largeChunks] LogRequest largeChunks
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -8917,6 +8918,14 @@ export const skein = $root.skein = (() => {
             LogRequest.prototype.ignoresCase = false;
 
             /**
+             * LogRequest largeChunks.
+             * @member {boolean} largeChunks
+             * @memberof skein.v1.LogRequest
+             * @instance
+             */
+            LogRequest.prototype.largeChunks = false;
+
+            /**
              * Creates a new LogRequest instance using the specified properties.
              * @function create
              * @memberof skein.v1.LogRequest
@@ -8966,6 +8975,8 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 8, wireType 2 =*/66).string(message.search);
                 if (message.ignoresCase != null && $Object.hasOwnProperty.call(message, "ignoresCase") && message.ignoresCase !== false)
                     writer.uint32(/* id 9, wireType 0 =*/72).bool(message.ignoresCase);
+                if (message.largeChunks != null && $Object.hasOwnProperty.call(message, "largeChunks") && message.largeChunks !== false)
+                    writer.uint32(/* id 10, wireType 0 =*/80).bool(message.largeChunks);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9089,6 +9100,15 @@ export const skein = $root.skein = (() => {
                                 message.ignoresCase = value;
                             else
                                 delete message.ignoresCase;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.largeChunks = value;
+                            else
+                                delete message.largeChunks;
                             continue;
                         }
                     }
@@ -11274,6 +11294,47 @@ export const skein = $root.skein = (() => {
                 responseType: { value: "ReadPointResponse" },
                 requestStream: { value: $undefined },
                 responseStream: { value: $undefined }
+            });
+
+            /**
+             * Callback as used by {@link skein.v1.Managers#readPoints}.
+             * @memberof skein.v1.Managers
+             * @typedef ReadPointsCallback
+             * @type {function}
+             * @param {Error|null} error Error, if any
+             * @param {skein.v1.ReadPointResponse} [response] ReadPointResponse
+             */
+
+            /**
+             * Calls ReadPoints.
+             * @memberof skein.v1.Managers
+             * @typedef ReadPoints
+             * @type {{
+             *   (request: skein.v1.IReadPointRequest, callback: skein.v1.Managers.ReadPointsCallback): void;
+             *   (request: skein.v1.IReadPointRequest): Promise<skein.v1.ReadPointResponse>;
+             *   readonly name: "ReadPoints";
+             *   readonly path: "/skein.v1.Managers/ReadPoints";
+             *   readonly requestType: "ReadPointRequest";
+             *   readonly responseType: "ReadPointResponse";
+             *   readonly requestStream: true;
+             *   readonly responseStream: true;
+             * }}
+             */
+
+            /**
+             * Calls ReadPoints.
+             * @name skein.v1.Managers#readPoints
+             * @type {skein.v1.Managers.ReadPoints}
+             */
+            $Object.defineProperties(Managers.prototype.readPoints = function(request, callback) {
+                return $protobuf.rpc.Service.prototype.rpcCall.call(this, Managers.prototype.readPoints, $root.skein.v1.ReadPointRequest, $root.skein.v1.ReadPointResponse, request, callback);
+            }, {
+                name: { value: "ReadPoints" },
+                path: { value: "/skein.v1.Managers/ReadPoints" },
+                requestType: { value: "ReadPointRequest" },
+                responseType: { value: "ReadPointResponse" },
+                requestStream: { value: true },
+                responseStream: { value: true }
             });
 
             return Managers;

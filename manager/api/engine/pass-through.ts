@@ -73,7 +73,9 @@ async function proxy(proxyRequest: ProxyRequest, response: ServerResponse): Prom
       hasResponse = true;
       response.writeHead(reply.statusCode ?? 500, reply.statusMessage, buildResponseHeaders(reply));
       response.flushHeaders();
-      pipeline(reply, response, () => resolve()); // If the engine's stream fails, `pipeline` destroys the response and the client sees it truncated.
+      // The engine sends an archive in small chunks, which the iterator joins. Clients of other streams rely on the chunks.
+      const source = reply.headers["content-type"] === "application/x-tar" ? reply.iterator() : reply;
+      pipeline(source, response, () => resolve()); // If the engine's stream fails, `pipeline` destroys the response and the client sees it truncated.
     });
     request.pipe(engineRequest);
   });

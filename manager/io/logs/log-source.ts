@@ -25,6 +25,8 @@ export interface RelayPort {
 const maxBufferBytes = 512 * 1024;
 /** The estimated size of a log record in bytes, excluding its text. */
 const recordOverheadBytes = 400;
+/** Only this many of a client's open logs arrive in large messages, because a paused log holds up to 16 messages. */
+const maxLargeSources = 3;
 
 export type LogStreamOutcome =
   | { readonly kind: "complete" }
@@ -122,7 +124,10 @@ export class LogReader {
     this.#sources.add(source);
     this.#registry.set(source.id, source);
     const filter = search && { search: search.text, ignoresCase: search.ignoresCase };
-    session.send({ logRequest: { id: source.id, taskId: task.id, follow, stdout, stderr, tail, since, ...filter } });
+    const size = this.#sources.size <= maxLargeSources && { largeChunks: true };
+    session.send({
+      logRequest: { id: source.id, taskId: task.id, follow, stdout, stderr, tail, since, ...filter, ...size },
+    });
     return source;
   }
 

@@ -14,7 +14,7 @@ import { splitLogLines } from "./split-lines.ts";
 export type LogLookup = (task: TaskId) => Promise<LogOpener | undefined>;
 
 /** The leader buffers up to 16 messages for each task whose stream it has paused. */
-const maxChunkBytes = 16 * 1024;
+const maxChunkBytes = { normal: 16 * 1024, large: 96 * 1024 } as const;
 /**
  * The size of a log line's timestamp and protobuf field headers. This overhead must be counted, because it dominates
  * the message size for empty lines.
@@ -40,7 +40,7 @@ export async function publishLog(
   call.on("error", () => closed.abort());
   call.on("status", () => closed.abort());
   const stop = AbortSignal.any([signal, closed.signal]);
-  const writer = new ChunkWriter(call, request.id ?? "", stop);
+  const writer = new ChunkWriter(call, request, stop);
   try {
     const log = await findLog(asId(request.taskId ?? ""));
     // The container has been pruned along with its log. This is not an error, because the service's other tasks still
@@ -71,15 +71,21 @@ function toLogRequest(request: skein.v1.LogRequest.$Properties): LogRequest {
 class ChunkWriter {
   readonly #call: grpc.ClientWritableStream<skein.v1.LogChunk.$Properties>;
   readonly #signal: AbortSignal;
+  readonly #maxBytes: number;
   #id: string | undefined;
   #lines: LogLine[] = [];
   #bytes = 0;
   #scheduledFlush: NodeJS.Timeout | undefined;
   #pendingWrite: Promise<unknown> | undefined;
 
-  constructor(call: grpc.ClientWritableStream<skein.v1.LogChunk.$Properties>, id: string, signal: AbortSignal) {
+  constructor(
+    call: grpc.ClientWritableStream<skein.v1.LogChunk.$Properties>,
+    request: skein.v1.LogRequest.$Properties,
+    signal: AbortSignal,
+  ) {
     this.#call = call;
-    this.#id = id;
+    this.#id = request.id ?? "";
+    this.#maxBytes = request.largeChunks === true ? maxChunkBytes.large : maxChunkBytes.normal;
     this.#signal = signal;
   }
 
@@ -87,7 +93,7 @@ class ChunkWriter {
     for (const line of lines) {
       this.#lines.push(line);
       this.#bytes += line.text.length + lineOverheadBytes;
-      if (this.#bytes < maxChunkBytes) continue;
+      if (this.#bytes < this.#maxBytes) continue;
       this.#send();
       await this.#pendingWrite;
     }
