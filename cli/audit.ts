@@ -26,7 +26,7 @@ export const audit = command({
       ...(since !== undefined && { since: parseSinceFlag(since, now()) }),
       ...(by !== undefined && { by }),
     };
-    printList(terminal, buildAuditListing(await api.get<readonly AuditedChange[]>("/skein/v1/audit", query)), {
+    printList(terminal, buildAuditListing(await api.get("/skein/v1/audit", query)), {
       format,
     });
     return 0;

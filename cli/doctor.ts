@@ -26,7 +26,7 @@ export const doctor = command({
   arguments: { min: 0, max: Number.POSITIVE_INFINITY },
   run: async ({ api, terminal }, { egress, format = "table" }, names) => {
     const Nodes = await Promise.all(names.map((name) => resolveNodeName(api, name)));
-    const report = await api.post<DoctorReport>("/skein/v1/doctor", { body: { Nodes, Egress: egress } });
+    const report = await api.post("/skein/v1/doctor", { body: { Nodes, Egress: egress } });
     if (format === "table") terminal.print(formatReport(report));
     else printTemplate(terminal, format === "json" ? "{{json .}}" : format, report);
     return report.Healthy ? 0 : 2;

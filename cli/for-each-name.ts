@@ -24,7 +24,7 @@ export async function forEachName(
 export function removeEach(
   context: Context,
   names: readonly string[],
-  remove: (name: string) => Promise<void>,
+  remove: (name: string) => Promise<unknown>,
 ): Promise<number> {
   return forEachName(context, names, async (name) => {
     await remove(name);

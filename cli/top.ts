@@ -161,5 +161,5 @@ async function fetchContainerUsage(api: Context["api"], container: string): Prom
 /** Fetches the leader's metrics. For tasks without metrics, the caller falls back to the engine's stats endpoint. */
 async function fetchCollectedUsage(api: Api, services: readonly string[]): Promise<readonly TaskUsageSummary[]> {
   const query = { services: services.join() };
-  return (await getIfAllowed<readonly TaskUsageSummary[]>(api, "/skein/v1/usage/tasks", query)) ?? [];
+  return (await getIfAllowed(api, "/skein/v1/usage/tasks", query)) ?? [];
 }

@@ -83,7 +83,7 @@ export function startFailover(api: Api, status: StandbyStatus, selectedId?: stri
   return api.post(getFailoverPath(status), { query }) as Promise<FailoverStarted>;
 }
 
-export function getFailoverPath({ ServiceID }: StandbyStatus): string {
+export function getFailoverPath({ ServiceID }: StandbyStatus): `/skein/v1/services/${string}/failover` {
   return `/skein/v1/services/${ServiceID}/failover`;
 }
 

@@ -51,7 +51,7 @@ export function hasCurrentData(copy: VolumeCopy): boolean {
 /** Lists the volumes whose current data is on the node. */
 export async function findVolumesWithData({ api }: ClientContext, node: string): Promise<readonly VolumeCopy[]> {
   try {
-    const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
+    const copies = await api.get("/skein/v1/volumes", { node });
     return copies.filter((copy) => hasCurrentData(copy) && copy.Availability !== "removed");
   } catch (error) {
     // If the lookup fails, skip the warning about the node's data. The remove request that follows reports

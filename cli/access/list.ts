@@ -21,7 +21,7 @@ export const list = command({
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, now }, values) => {
-    const grants = await api.get<readonly Grant[]>("/skein/v1/access", { sessions: values.sessions ? "1" : undefined });
+    const grants = await api.get("/skein/v1/access", { sessions: values.sessions ? "1" : undefined });
     printList(terminal, buildGrantListing(grants, now()), values);
     return 0;
   },

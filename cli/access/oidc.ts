@@ -37,7 +37,7 @@ export const oidc = command({
     if (hasSettings && disable) throw new CliError("conflicting options: --disable takes no other settings", 125);
     if (issuer === "" || clientId === "") throw new CliError("--issuer and --client-id must not be empty", 125);
     if (hasSettings && !(issuer && clientId)) {
-      const current = (await api.get<OidcSettings>(path)).Issuer;
+      const current = (await api.get(path)).Issuer;
       if (current === undefined || current !== (issuer ?? current))
         throw new CliError("specify both --issuer and --client-id for a new provider", 125);
     }
@@ -52,11 +52,10 @@ export const oidc = command({
         Scopes: scope,
         SessionLifetime: lifetime,
       };
-      type Result = { readonly Warnings: readonly string[] };
-      const { Warnings } = await (disable ? api.delete<Result>(path) : api.post<Result>(path, { body }));
+      const { Warnings } = await (disable ? api.delete(path) : api.post(path, { body }));
       for (const warning of Warnings) terminal.warn(`${warning}\n`);
     }
-    const settings = await api.get<OidcSettings>(path);
+    const settings = await api.get(path);
     if (format === undefined) terminal.print(`${formatSettings(settings)}\n`);
     else printTemplate(terminal, format === "json" ? "{{json .}}" : format, settings);
     return 0;

@@ -1,5 +1,4 @@
 import { indentContinuationLines } from "../../client/text/escape.ts";
-import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
 import type { Permissions } from "./permissions.ts";
 
@@ -27,7 +26,7 @@ export async function submitGrant(
     | { readonly Kind: "oidc"; readonly Claims: Readonly<Record<string, string>>; readonly Issuer: string | undefined },
 ): Promise<void> {
   const body = { Name: name, ...permissions, Credential: credential };
-  const { Warnings } = await api.post<ServiceCreateResponse>("/skein/v1/access", { body });
+  const { Warnings } = await api.post("/skein/v1/access", { body });
   for (const warning of Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
 }
 

@@ -1,4 +1,3 @@
-import type { Whoami } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { stringFlag } from "../flag.ts";
 import { printTemplate } from "../template/list.ts";
@@ -15,7 +14,7 @@ export const whoami = command({
   flags: { format: stringFlag("Format output: 'json' or a Go template such as '{{.Role}}'", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, { format }) => {
-    const identity = await api.get<Whoami>("/skein/v1/access/whoami");
+    const identity = await api.get("/skein/v1/access/whoami");
     if (format === undefined) terminal.printLine(`${identity.Name} ${formatPermissions(identity)}`);
     else printTemplate(terminal, format === "json" ? "{{json .}}" : format, identity);
     return 0;

@@ -1,5 +1,4 @@
 import { CliError } from "../../client/error.ts";
-import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 
@@ -28,7 +27,7 @@ export const add = command({
       throw new CliError("--heartbeat sends no messages, so omit --format", 125);
     const Format = values.heartbeat === true ? "heartbeat" : (values.format ?? "");
     const body = { URL: url, Format, ...(values.logs === true && { Logs: true }) };
-    const { ID, Warnings } = await api.post<ServiceCreateResponse>("/skein/v1/alerts", { body });
+    const { ID, Warnings } = await api.post("/skein/v1/alerts", { body });
     for (const warning of Warnings ?? []) terminal.warn(`${warning}\n`);
     terminal.printLine(ID);
     return 0;

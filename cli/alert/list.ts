@@ -1,4 +1,3 @@
-import type { Alert } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { formatFlag, printList } from "../template/list.ts";
@@ -18,7 +17,7 @@ export const list = command({
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
-    const alerts = await api.get<readonly Alert[]>("/skein/v1/alerts");
+    const alerts = await api.get("/skein/v1/alerts");
     const rows = alerts.map(({ ID, URL: url, Format, Logs = false, Open, Arrives, Error: failure }) => ({
       ID,
       URL: url,

@@ -1,5 +1,4 @@
 import { CliError } from "../../client/error.ts";
-import type { Alert } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { forEachName } from "../for-each-name.ts";
 
@@ -18,8 +17,8 @@ export const sendTest = command({
   arguments: { min: 1 },
   run: (context, _values, names) =>
     forEachName(context, names, async (name) => {
-      const path = `/skein/v1/alerts/${encodeURIComponent(name)}/test`;
-      const result = await context.api.post<Pick<Alert, "Arrives" | "Error">>(path);
+      const path = `/skein/v1/alerts/${encodeURIComponent(name)}/test` as const;
+      const result = await context.api.post(path);
       if (!result.Arrives) throw new CliError(`failed to deliver the test message to ${name}: ${result.Error}`);
       return name;
     }),

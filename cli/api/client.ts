@@ -11,6 +11,7 @@ import {
   UnavailableError,
 } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
+import type { ResponseOf } from "../../model/api/route-types.ts";
 import type { Loss } from "../../model/cluster/loss.ts";
 import { formatSshUrl, type SshAddress } from "../ssh/address.ts";
 import { readCertificateNotice } from "./certificate-notice.ts";
@@ -51,7 +52,10 @@ export interface DaemonApi extends Api {
   readonly ssh?: { readonly managers: readonly SshAddress[]; readonly contextName?: string };
   /** Returns an HTTP agent that reuses connections. Defined only if opening a connection is expensive. */
   readonly getAgent?: () => Agent;
-  post<ResponseBody>(path: string, options?: SendOptions): Promise<ResponseBody>;
+  post<Body, const Path extends string = string>(
+    path: Path,
+    options?: SendOptions,
+  ): Promise<ResponseOf<"POST", Path, Body>>;
   stream(path: string, query: Query, signal: AbortSignal, options?: StreamOptions): Promise<IncomingMessage>;
   /** Opens a raw connection to the daemon. The caller implements HTTP and must send `headers` with each request. */
   connect(): Duplex;

@@ -1,7 +1,7 @@
 import { formatSeconds } from "../../base/duration.ts";
 import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { formatBytes } from "../../client/text/size.ts";
-import type { BackupList, BackupStatus, BackupSummary, RunSummary } from "../../model/backup/api.ts";
+import type { BackupStatus, BackupSummary, RunSummary } from "../../model/backup/api.ts";
 import { command, createUsageError } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { formatFlag, type Listing, printList } from "../template/list.ts";
@@ -36,12 +36,12 @@ export const list = command({
       throw createUsageError("skein: specify either a service, or both --cluster and --target", listUsage, 1);
     if (cluster || service !== undefined) {
       const query = { service, target, cluster: cluster ? "true" : undefined, warnings: "true", points: "true" };
-      const { Backups, Warnings } = await api.get<BackupList>("/skein/v1/backups/snapshots", query);
+      const { Backups, Warnings } = await api.get("/skein/v1/backups/snapshots", query);
       printList(terminal, buildBackupListing(Backups, now()), values);
       printWarnings(context, Warnings);
       return 0;
     }
-    const statuses = await api.get<readonly BackupStatus[]>("/skein/v1/backups");
+    const statuses = await api.get("/skein/v1/backups");
     const selectedStatuses = statuses.filter(({ Target }) => target === undefined || Target === target);
     printList(terminal, buildStatusListing(selectedStatuses, now()), values);
     return 0;
@@ -60,7 +60,7 @@ export const runs = command({
   flags: { format: formatFlag("{{.ID}}"), quiet: boolFlag("Only display IDs", "q") },
   arguments: { min: 0, max: 1 },
   run: async ({ api, terminal, now }, values, [service]) => {
-    printList(terminal, buildRunListing(await api.get<readonly RunSummary[]>(runsPath, { service }), now()), values);
+    printList(terminal, buildRunListing(await api.get(runsPath, { service }), now()), values);
     return 0;
   },
 });

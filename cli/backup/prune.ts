@@ -1,6 +1,6 @@
 import { escapeLine } from "../../client/text/escape.ts";
 import { optionalField } from "../../client/text/strings.ts";
-import type { BackupList, RunRequest, RunResponse } from "../../model/backup/api.ts";
+import type { RunRequest } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
@@ -43,9 +43,10 @@ export const prune = command({
     const scope = includesRecent ? ", including recent and manual backups" : "";
     const summary = `This permanently removes the expired backups of ${service ?? "the cluster state"}${scope}. To list them, use --dry-run.`;
     await confirmDataLoss(context, { yes: values.yes, summary });
-    const path = `/skein/v1/${cluster ? "backups/targets" : "services"}/${encodeURIComponent(service ?? target ?? "")}/prune`;
+    const path =
+      `/skein/v1/${cluster ? "backups/targets" : "services"}/${encodeURIComponent(service ?? target ?? "")}/prune` as const;
     const body: RunRequest = optionalField("IncludeRecent", values["include-recent"]);
-    const { Runs, Warnings } = await context.api.post<RunResponse>(path, { body });
+    const { Runs, Warnings } = await context.api.post(path, { body });
     printWarnings(context, Warnings);
     return await waitForRuns(context, Runs, values);
   },
@@ -56,7 +57,7 @@ async function printExpiredBackups(
   query: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
   const { api, terminal } = context;
-  const list = await api.get<BackupList>("/skein/v1/backups/snapshots", query);
+  const list = await api.get("/skein/v1/backups/snapshots", query);
   const expired = list.Backups.filter(({ ID }) => list.Expired?.includes(ID));
   for (const backup of expired)
     terminal.printLine(

@@ -3,7 +3,7 @@ import { waitForServices } from "../../client/service/wait.ts";
 import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { optionalField } from "../../client/text/strings.ts";
 import type { Service } from "../../model/api/responses.ts";
-import type { RunRequest, RunResponse, RunSummary } from "../../model/backup/api.ts";
+import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
@@ -194,7 +194,7 @@ async function waitForReplica(
     return 0;
   }
   // The result of an update is not the result of the restore, so wait only for the replicas.
-  const { Slot: restoredSlot = 0, EndedAt: restoredAt } = await api.get<RunSummary>(`${runsPath}/${runId}`);
+  const { Slot: restoredSlot = 0, EndedAt: restoredAt } = await api.get(`${runsPath}/${runId}`);
   const target = {
     id: ID,
     previousUpdateStartTime: UpdateStatus?.StartedAt,

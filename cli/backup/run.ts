@@ -1,7 +1,7 @@
 import { ApiError } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { optionalField } from "../../client/text/strings.ts";
-import type { RunRequest, RunResponse, TargetSummary } from "../../model/backup/api.ts";
+import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { boolFlag, type FlagValues, stringFlag, uintFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";
@@ -47,16 +47,14 @@ export const run = command({
     if (cluster !== true || (service ?? slot) !== undefined)
       throw createUsageError("skein: specify either a service or --cluster", runUsage, 1);
     const name = target ?? (await findDefaultTarget(context));
-    const { Runs, Warnings } = await context.api.post<RunResponse>(
-      `/skein/v1/backups/targets/${encodeURIComponent(name)}/backup`,
-    );
+    const { Runs, Warnings } = await context.api.post(`/skein/v1/backups/targets/${encodeURIComponent(name)}/backup`);
     printWarnings(context, Warnings);
     return await waitForRuns(context, Runs, values);
   },
 });
 
 async function findDefaultTarget({ api }: Context): Promise<string> {
-  const target = (await api.get<readonly TargetSummary[]>("/skein/v1/backups/targets")).find(({ Default }) => Default);
+  const target = (await api.get("/skein/v1/backups/targets")).find(({ Default }) => Default);
   if (target === undefined) throw new CliError("the cluster has no default backup target: specify --target");
   return target.Name;
 }
@@ -140,7 +138,7 @@ export async function startRuns(
   body: RunRequest,
   shown: readonly string[] = [],
 ): Promise<RunResponse> {
-  const response = await context.api.post<RunResponse>(`/skein/v1/services/${encodeURIComponent(service)}/${action}`, {
+  const response = await context.api.post(`/skein/v1/services/${encodeURIComponent(service)}/${action}`, {
     body,
   });
   printWarnings(

@@ -2,7 +2,7 @@ import { type Api, ApiError } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { listStackServices } from "../../client/stack/services.ts";
 import type { Service } from "../../model/api/responses.ts";
-import type { BackupStatus, BackupSummary, RunResponse } from "../../model/backup/api.ts";
+import type { RunResponse } from "../../model/backup/api.ts";
 
 export interface Stack {
   readonly name: string;
@@ -17,7 +17,7 @@ export async function findStack(api: Api, name: string): Promise<Stack | undefin
   if (services.length === 0) return undefined;
   const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`).catch(ignoreRejection);
   if (service?.Spec.Name === name) return undefined;
-  const statuses = await api.get<readonly BackupStatus[]>("/skein/v1/backups");
+  const statuses = await api.get("/skein/v1/backups");
   const covered = statuses.flatMap(({ Stack, Service }) => (Stack === name && Service) || []);
   return { name, services: services.toSorted((left, right) => left.Spec.Name.localeCompare(right.Spec.Name)), covered };
 }
@@ -39,9 +39,9 @@ export async function listRestoredSlots(
   target: string | undefined,
 ): Promise<readonly (number | undefined)[]> {
   const backups = await api
-    .get<readonly BackupSummary[]>("/skein/v1/backups/snapshots", { service, target })
+    .get("/skein/v1/backups/snapshots", { service, target, warnings: "true" })
     .catch(ignoreRejection);
-  const slots = [...new Set(backups?.map(({ Slot }) => Slot))].sort((left, right) => left - right);
+  const slots = [...new Set(backups?.Backups.map(({ Slot }) => Slot))].sort((left, right) => left - right);
   return slots.length === 0 && covered.includes(service) ? [undefined] : slots;
 }
 

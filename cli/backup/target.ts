@@ -4,7 +4,7 @@ import { ApiError } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { decodeText } from "../../client/text/encoding.ts";
 import { optionalField } from "../../client/text/strings.ts";
-import type { TargetRequest, TargetSummary } from "../../model/backup/api.ts";
+import type { TargetRequest } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
@@ -74,14 +74,12 @@ export const add = command({
       if (keyFile === undefined) terminal.print(formatKeyNotice(key));
     };
     const body: TargetRequest = { ...settings, Name: name, URL: url, Key: key, Credentials: credentials };
-    const response = await api
-      .post<{ readonly Warnings: readonly string[] }>(path, { body })
-      .catch((error: unknown) => {
-        // The backup target may have been created despite a connection failure or a server error. Print its key now,
-        // because no later command can show the key.
-        if (!(error instanceof ApiError) || error.status >= 500) printKey();
-        throw error;
-      });
+    const response = await api.post(path, { body }).catch((error: unknown) => {
+      // The backup target may have been created despite a connection failure or a server error. Print its key now,
+      // because no later command can show the key.
+      if (!(error instanceof ApiError) || error.status >= 500) printKey();
+      throw error;
+    });
     printWarnings(context, response.Warnings);
     terminal.printLine(name);
     printKey();
@@ -118,10 +116,7 @@ export const update = command({
     };
     if (Object.keys(body).length === 0)
       throw createUsageError("skein: specify at least one setting to change", updateUsage, 1);
-    const { Warnings } = await context.api.post<{ readonly Warnings: readonly string[] }>(
-      `${path}/${encodeURIComponent(name)}/update`,
-      { body },
-    );
+    const { Warnings } = await context.api.post(`${path}/${encodeURIComponent(name)}/update`, { body });
     printWarnings(context, Warnings);
     context.terminal.printLine(name);
     return 0;
@@ -143,7 +138,7 @@ export const list = command({
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
-    const rows = (await api.get<readonly TargetSummary[]>(path)).map((target) => ({
+    const rows = (await api.get(path)).map((target) => ({
       ID: target.Name,
       Name: target.Name,
       URL: target.URL,

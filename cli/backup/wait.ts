@@ -29,7 +29,7 @@ export async function waitForRuns(
   const runs = new Map<string, RunSummary>();
   const isPending = (id: string): boolean => !/^(complete|failed)$/.test(runs.get(id)?.State ?? "");
   const poll = async (): Promise<Progress<void>> => {
-    for (const id of ids.filter(isPending)) runs.set(id, await api.get<RunSummary>(`${runsPath}/${id}`));
+    for (const id of ids.filter(isPending)) runs.set(id, await api.get(`${runsPath}/${id}`));
     const pendingRuns = [...runs.values()].filter(({ ID }) => isPending(ID));
     return {
       done: pendingRuns.length === 0 ? { result: undefined } : undefined,

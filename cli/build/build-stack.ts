@@ -88,7 +88,7 @@ function shouldBuild(
   }
   const missingPath = findMissingSource(section);
   if (missingPath === undefined) return true;
-  const cause = `${missingPath} does not exist`;
+  const cause = `${missingPath} does not exist` as const;
   const fix = "correct the path, or use --no-build to keep the pushed image";
   // A pushed image has the code of an earlier build. Any other named image comes from its registry, as in Docker Compose.
   if (isNamed && !isStored)

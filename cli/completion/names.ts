@@ -1,6 +1,5 @@
 import { namespaceLabel } from "../../client/compose/convert/stack-plan.ts";
 import type { Network, Node, Service } from "../../model/api/responses.ts";
-import type { RouteSummary } from "../../model/api/route-responses.ts";
 import type { Context } from "../command.ts";
 import { listContextNames } from "../context/store.ts";
 
@@ -24,7 +23,7 @@ const listServices: NameLister = async ({ api, signal }, stack) => {
 
 /** HTTPS is the default scheme of `route inspect`. */
 const listRouteUrls: NameLister = async ({ api, signal }) =>
-  (await api.poll<readonly RouteSummary[]>("/skein/v1/routes", {}, signal))
+  (await api.poll("/skein/v1/routes", {}, signal))
     .flatMap(({ URLs }) => URLs)
     .map((url) => url.replace(/^https:\/\//, ""));
 

@@ -1,14 +1,7 @@
 import { CliError } from "../../client/error.ts";
 import { formatBytes } from "../../client/text/size.ts";
 import type { Node } from "../../model/api/responses.ts";
-import type {
-  ImageSummary,
-  MissingLayersRequest,
-  MissingLayersResponse,
-  Platform,
-  PushImageRequest,
-  PushImageResponse,
-} from "../../model/image/api.ts";
+import type { ImageSummary, MissingLayersRequest, Platform, PushImageRequest } from "../../model/image/api.ts";
 import type { Context } from "../command.ts";
 import type { LocalDocker, LocalImage } from "./local/docker.ts";
 import { exportImage } from "./local/export.ts";
@@ -65,7 +58,7 @@ export function pushImage(context: Context, request: PushRequest): Promise<PushR
     const bytes = await uploadLayers(context, await readLayers(exports, missingDiffIds), stack);
     const body: PushImageRequest = { Name: name, Configs: configs.map(({ content }) => content.toString("base64")) };
     const query = { stack, ...(request.defersTag === true && { deferTag: "true" }) };
-    const pushResponse = await api.post<PushImageResponse>("/skein/v1/images", { query, body });
+    const pushResponse = await api.post("/skein/v1/images", { query, body });
     for (const warning of pushResponse.Warnings) terminal.warn(`note: ${warning}\n`);
     const transferSummary = `sent ${missingDiffIds.length} of ${diffIds.length} layers, ${formatBytes(bytes)}`;
     terminal.printLine(
@@ -140,7 +133,7 @@ async function withExportedImages<Result>(
 
 async function findMissingLayers({ api }: Context, diffIds: readonly string[], stack: string | undefined) {
   const body: MissingLayersRequest = { DiffIDs: diffIds };
-  return (await api.post<MissingLayersResponse>("/skein/v1/images/missing", { query: { stack }, body })).Missing;
+  return (await api.post("/skein/v1/images/missing", { query: { stack }, body })).Missing;
 }
 
 async function readLayers(

@@ -1,5 +1,4 @@
 import { CliError } from "../../client/error.ts";
-import type { RemoveImageResponse } from "../../model/image/api.ts";
 import { command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 
@@ -24,7 +23,7 @@ export const remove = command({
     for (const name of names) {
       try {
         const query = { name, stack, force: force === true ? "true" : undefined };
-        const { Untagged, Deleted } = await api.delete<RemoveImageResponse>("/skein/v1/images", query);
+        const { Untagged, Deleted } = await api.delete("/skein/v1/images", query);
         for (const tag of Untagged) terminal.printLine(`Untagged: ${tag}`);
         if (Deleted !== undefined) terminal.printLine(`Deleted: ${Deleted}`);
       } catch (error) {

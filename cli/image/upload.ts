@@ -59,7 +59,7 @@ async function uploadLayer({ api, terminal, signal }: Context, layer: Upload): P
   for (;;) {
     const upload = await openLayer(layer);
     try {
-      return await api.post<LayerUploadResponse>("/skein/v1/images/layers", {
+      return await api.post("/skein/v1/images/layers", {
         query: { diffId: layer.diffId, stack: layer.stack },
         headers: { "content-type": "application/vnd.skein.layer" },
         upload,

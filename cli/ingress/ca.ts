@@ -14,7 +14,7 @@ export const ca = command({
   flags: {},
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }) => {
-    const { Certificate } = await api.get<{ readonly Certificate: string }>("/skein/v1/ingress/ca");
+    const { Certificate } = await api.get("/skein/v1/ingress/ca");
     terminal.print(Certificate);
     return 0;
   },

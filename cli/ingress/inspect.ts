@@ -1,4 +1,3 @@
-import type { IngressResponse } from "../../model/http/ingress.ts";
 import { command } from "../command.ts";
 import { inspectEach, inspectFlags } from "../inspect-each.ts";
 
@@ -17,7 +16,7 @@ export const inspect = command({
   run: (context, { format }) =>
     inspectEach(context, {
       names: ["ingress"],
-      fetch: () => context.api.get<IngressResponse>("/skein/v1/ingress"),
+      fetch: () => context.api.get("/skein/v1/ingress"),
       format,
     }),
 });

@@ -67,7 +67,7 @@ export const update = command({
       DnsNamesAdd: values["dns-name-add"],
       DnsNamesRemove: values["dns-name-rm"],
     };
-    const { Warnings } = await api.post<{ readonly Warnings: readonly string[] }>("/skein/v1/ingress", { body });
+    const { Warnings } = await api.post("/skein/v1/ingress", { body });
     for (const warning of Warnings) terminal.warn(`${warning}\n`);
     terminal.print("Ingress updated.\n");
     return 0;

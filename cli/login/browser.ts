@@ -3,7 +3,7 @@ import { createServer, type ServerResponse } from "node:http";
 import { getErrorMessage } from "../../base/error.ts";
 import { createAuthorizationRequest, loginPath } from "../../client/authorization.ts";
 import { CliError } from "../../client/error.ts";
-import type { AuthorizationEndpoint, AuthorizationResponse } from "../../model/api/login.ts";
+import type { AuthorizationResponse } from "../../model/api/login.ts";
 import type { Context } from "../command.ts";
 import { openBrowser } from "../open-browser.ts";
 
@@ -20,7 +20,7 @@ export async function signInWithBrowser(
   { port, shouldOpen }: BrowserOptions,
   complete: (response: AuthorizationResponse) => Promise<unknown>,
 ): Promise<void> {
-  const endpoint = await api.get<AuthorizationEndpoint>(`${loginPath}/authorization`);
+  const endpoint = await api.get(`${loginPath}/authorization`);
   const redirectUri = `http://127.0.0.1:${port}/callback`;
   const { url, checks } = await createAuthorizationRequest(endpoint.URL, redirectUri);
   const callback = Promise.withResolvers<{ readonly query: string; readonly response: ServerResponse }>();

@@ -2,7 +2,6 @@ import { ApiError } from "../../client/api/api.ts";
 import { loginPath } from "../../client/authorization.ts";
 import { CliError } from "../../client/error.ts";
 import type { LoginRequest } from "../../model/api/login.ts";
-import type { Whoami } from "../../model/api/responses.ts";
 import { createClientCertificate } from "../access/certificate.ts";
 import { loadCaCertificate } from "../access/grant-certificate.ts";
 import { formatPermissions } from "../access/permissions.ts";
@@ -68,7 +67,7 @@ export const login = command({
     const shouldOpen = values["no-open"] !== true && terminal.isInteractive;
     if (idToken !== undefined) await startSession({ IDToken: idToken });
     else await signInWithBrowser(anonymous, { port, shouldOpen }, (Authorization) => startSession({ Authorization }));
-    const identity = await connect(context, host, { ca, cert, key }).get<Whoami>("/skein/v1/access/whoami");
+    const identity = await connect(context, host, { ca, cert, key }).get("/skein/v1/access/whoami");
     writeLoginContext(name, host, { "ca.pem": ca, "cert.pem": cert, "key.pem": key }, environment);
     useContext(name, environment);
     terminal.printLine(`${identity.Name} ${formatPermissions(identity)}.`);
@@ -94,7 +93,7 @@ export const logout = command({
   flags: {},
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }) => {
-    const identity = await api.get<Whoami>("/skein/v1/access/whoami").catch((error: unknown) => {
+    const identity = await api.get("/skein/v1/access/whoami").catch((error: unknown) => {
       if (error instanceof ApiError && error.status === 401) return undefined;
       throw error;
     });

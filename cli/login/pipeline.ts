@@ -3,7 +3,6 @@ import { fetchOutbound } from "../../base/io/outbound-fetch.ts";
 import { getField } from "../../base/json.ts";
 import { loginPath } from "../../client/authorization.ts";
 import { CliError } from "../../client/error.ts";
-import type { LoginOptions } from "../../model/api/login.ts";
 import type { Context } from "../command.ts";
 
 /** Returns the ID token of the CI job, or undefined if a person runs the command. */
@@ -13,7 +12,7 @@ export async function findIdToken(context: Context, pinnedAudience: string | und
   if (SKEIN_ID_TOKEN) return SKEIN_ID_TOKEN.trim();
   const { GITHUB_ACTIONS, GITLAB_CI } = environment;
   if (!ACTIONS_ID_TOKEN_REQUEST_URL && !GITHUB_ACTIONS && !GITLAB_CI) return undefined;
-  const { Audience } = await api.get<LoginOptions>(loginPath);
+  const { Audience } = await api.get(loginPath);
   // A manager must not be able to obtain a token for another service, such as a cloud provider.
   if (!/^skein:\w+$/.test(Audience) || Audience !== (pinnedAudience ?? Audience))
     throw new CliError(

@@ -1,6 +1,5 @@
 import { ApiError } from "../../client/api/api.ts";
-import type { Node, Outage, Service, Task } from "../../model/api/responses.ts";
-import type { ServiceMove } from "../../model/api/volume-responses.ts";
+import type { Node, Service, Task } from "../../model/api/responses.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { getNodeName } from "./cluster.ts";
 import type { MaintenanceContext } from "./members.ts";
@@ -14,7 +13,7 @@ const activeStates: readonly string[] = ["assigned", "accepted", "preparing", "r
  * tasks never move.
  */
 export async function describeImmovableServices(cluster: NodeApi, node: Node): Promise<readonly string[]> {
-  const { Services } = await cluster.get<Outage>(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
+  const { Services } = await cluster.get(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
   const globalServiceIds = (await listServices(cluster))
     .filter(({ Spec }) => Spec.Mode?.Global !== undefined)
     .map(({ ID }) => ID);
@@ -36,7 +35,7 @@ export async function describeImmovableServices(cluster: NodeApi, node: Node): P
  * the drain.
  */
 export async function countImmovableTasks(cluster: NodeApi, node: Node): Promise<RunningTaskCounts> {
-  const { Services } = await cluster.get<Outage>(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
+  const { Services } = await cluster.get(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
   const protectedIds = (await listServices(cluster))
     .filter(({ Spec }) => Number.parseInt(Spec.Labels?.[minAvailableLabel] ?? "0", 10) > 0)
     .map(({ ID }) => ID);
@@ -79,7 +78,7 @@ async function describeMoves(cluster: NodeApi, node: Node): Promise<string | und
   for (const { ID, Spec } of await listServices(cluster)) {
     // The spec does not show the anonymous volumes of the image.
     if (Spec.Mode?.Replicated === undefined) continue;
-    const move = await cluster.get<ServiceMove>(`/skein/v1/services/${ID}/move`).catch((error: unknown) => {
+    const move = await cluster.get(`/skein/v1/services/${ID}/move`).catch((error: unknown) => {
       if (error instanceof ApiError && error.status === 404) return undefined;
       throw error;
     });

@@ -1,22 +1,9 @@
 import { fromPackageVersion } from "../../base/release.ts";
+import type { DaemonStatus } from "../../model/api/status-responses.ts";
 import type { Host } from "./host.ts";
 import { createNodeApi } from "./node-api.ts";
 import { scripts } from "./scripts.ts";
 import { getCliMessage } from "./session.ts";
-
-/** The response of `GET /skein/v1/status`. */
-export interface NodeStatus {
-  readonly Node: {
-    readonly State: string;
-    readonly Role: string | null;
-    readonly NodeID: string;
-    readonly ClusterID: string;
-    readonly Error: string;
-  };
-  /** Present on a manager that can reach the leader. */
-  readonly Cluster?: object;
-  readonly ClusterError?: string;
-}
 
 /** The information collected from a host. A string field is empty if it does not apply to the host. */
 type HostFacts = ReturnType<typeof parseFacts>;
@@ -25,7 +12,7 @@ export interface Machine {
   readonly host: Host;
   readonly facts: HostFacts;
   /** Undefined if skeind is not installed or does not respond. */
-  readonly status: NodeStatus | undefined;
+  readonly status: DaemonStatus | undefined;
 }
 
 function parseFacts(output: string, nowMs: number) {
@@ -90,8 +77,8 @@ export async function inspectHost(host: Host): Promise<Machine> {
   return { host, facts, status: typeof status === "string" ? undefined : status };
 }
 
-export function readStatus(host: Host): Promise<NodeStatus> {
-  return createNodeApi(host).get<NodeStatus>("/skein/v1/status");
+export function readStatus(host: Host): Promise<DaemonStatus> {
+  return createNodeApi(host).get("/skein/v1/status");
 }
 
 /** Inspects all hosts in parallel. A host that cannot be inspected is reported as a problem. */

@@ -1,7 +1,7 @@
 import { voterLabel } from "../../base/voter-label.ts";
 import { CliError } from "../../client/error.ts";
 import type { Node, Swarm } from "../../model/api/responses.ts";
-import { checklistChecks, type DoctorReport, type Finding } from "../../model/network/doctor.ts";
+import { checklistChecks, type Finding } from "../../model/network/doctor.ts";
 import { emptySwarmSpec } from "../swarm/spec-flags.ts";
 import { controlPort, formatDestination } from "./addresses.ts";
 import {
@@ -84,7 +84,7 @@ function describePendingVotes(nodes: readonly Node[]): string | undefined {
 
 /** Returns the findings about the servers. A new cluster cannot have backups or alerts yet, so those are left out. */
 export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = []): Promise<readonly Finding[]> {
-  const { Findings } = await cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds });
+  const { Findings } = await cluster.post("/skein/v1/doctor", { Nodes: nodeIds });
   return Findings.filter(({ Check }) => !checklistChecks.some((name) => name === Check));
 }
 

@@ -1,13 +1,14 @@
 import { type Api, ApiError } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
+import type { ResponseOf } from "../../model/api/route-types.ts";
 import { skeinSocket } from "../ssh/address.ts";
 import type { Host } from "./host.ts";
 import { scripts } from "./scripts.ts";
 
 /** A daemon's API. Paths include the query string. Error responses throw ApiError. */
 export interface NodeApi {
-  get<Body>(path: string): Promise<Body>;
-  post<Body>(path: string, body?: unknown): Promise<Body>;
+  get<Body, const Path extends string = string>(path: Path): Promise<ResponseOf<"GET", Path, Body>>;
+  post<Body, const Path extends string = string>(path: Path, body?: unknown): Promise<ResponseOf<"POST", Path, Body>>;
   delete(path: string): Promise<void>;
 }
 

@@ -1,7 +1,6 @@
 import type { Api } from "../../client/api/api.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { Service } from "../../model/api/responses.ts";
-import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { isGlobal } from "../../model/cluster/replica.ts";
 import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import { volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
@@ -10,7 +9,7 @@ import { isHostPath } from "../../model/volume/data-mount.ts";
 /** Lists the services that stay on their node for a host path, or for an anonymous volume that an upgrade has adopted. */
 export async function describePinnedServices(api: Pick<Api, "get">): Promise<readonly string[]> {
   const [copies, services] = await Promise.all([
-    api.get<readonly VolumeCopy[]>("/skein/v1/volumes"),
+    api.get("/skein/v1/volumes"),
     api.get<readonly Service[]>("/services"),
   ]);
   const names = new Set(

@@ -2,7 +2,7 @@ import { awaitAll } from "../../base/io/parallel.ts";
 import { everyLoss } from "../../base/loss-names.ts";
 import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
-import type { RebuildStatus, RunResponse, RunSummary } from "../../model/backup/api.ts";
+import type { RebuildStatus, RunResponse } from "../../model/backup/api.ts";
 import { formatResult, runsPath } from "../backup/wait.ts";
 import type { NodeApi } from "./node-api.ts";
 import { getCliMessage, type Session, waitUntil } from "./session.ts";
@@ -15,7 +15,7 @@ export const rebuildPath = "/skein/v1/rebuild";
 const primaryTimeoutMs = 300_000;
 
 export function readRebuildStatus(cluster: NodeApi): Promise<RebuildStatus> {
-  return cluster.get<RebuildStatus>(rebuildPath);
+  return cluster.get(rebuildPath);
 }
 
 /**
@@ -108,7 +108,7 @@ async function recoverReplicas(
 }
 
 function postRecovery(cluster: NodeApi, { Service, Slot }: LostReplica, body: object): Promise<RunResponse> {
-  return cluster.post<RunResponse>(`/skein/v1/services/${Service}/recover`, { Slot, ...body });
+  return cluster.post(`/skein/v1/services/${Service}/recover`, { Slot, ...body });
 }
 
 function sharesVolume(left: LostReplica, right: LostReplica): boolean {
@@ -157,20 +157,18 @@ async function loadDump(
   cluster: NodeApi,
   { Service, StoppedServices }: RebuildStatus["PendingDumps"][number],
 ): Promise<void> {
-  const act = (name: string, action: string, body?: object) =>
-    cluster.post<RunResponse>(`/skein/v1/services/${name}/${action}`, body);
   session.log(`${Service}: starting the empty database, to load the dump into its primary`);
   try {
-    for (const name of StoppedServices) await act(name, "start");
+    for (const name of StoppedServices) await cluster.post(`/skein/v1/services/${name}/start`);
     await waitUntil(session, `a primary of ${Service}`, primaryTimeoutMs, async () => {
       const { PendingDumps } = await readRebuildStatus(cluster);
       return PendingDumps.find((each) => each.Service === Service)?.Obstacle;
     });
     await completeRun(session, cluster, { Service, Slot: 1 }, () =>
-      act(Service, `restore?accept=${everyLoss}`, { SkipBackup: true }),
+      cluster.post(`/skein/v1/services/${Service}/restore?accept=${everyLoss}`, { SkipBackup: true }),
     );
   } finally {
-    for (const name of StoppedServices.toReversed()) await act(name, "stop");
+    for (const name of StoppedServices.toReversed()) await cluster.post(`/skein/v1/services/${name}/stop`);
   }
 }
 
@@ -181,11 +179,11 @@ async function completeRun(
   { Service, Slot }: Pick<LostReplica, "Service" | "Slot">,
   start: () => Promise<RunResponse>,
 ): Promise<void> {
-  const running = (await cluster.get<readonly RunSummary[]>(`${runsPath}?service=${Service}`)).find(
+  const running = (await cluster.get(`${runsPath}?service=${Service}`)).find(
     (run) => (run.Kind === "recover" || run.Kind === "restore") && run.Slot === Slot && run.EndedAt === undefined,
   );
   const { Runs, Warnings } = running ? { Runs: [running.ID], Warnings: [] } : await start();
-  const readRun = () => cluster.get<RunSummary>(`${runsPath}/${Runs[0]}`);
+  const readRun = () => cluster.get(`${runsPath}/${Runs[0]}`);
   await waitUntil(session, `the data of ${Service}.${Slot}`, Number.POSITIVE_INFINITY, async () => {
     const { EndedAt, Message = "queued" } = await readRun();
     return EndedAt === undefined ? Message : undefined;

@@ -3,9 +3,7 @@ import { everyLoss } from "../../base/loss-names.ts";
 import { voterLabel } from "../../base/voter-label.ts";
 import { CliError } from "../../client/error.ts";
 import type { Node } from "../../model/api/responses.ts";
-import type { TargetRequest, TargetSummary } from "../../model/backup/api.ts";
-import type { RestoreResult } from "../../model/cluster/backup.ts";
-import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
+import type { TargetRequest } from "../../model/backup/api.ts";
 import { addLabels, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
 import type { NodeApi } from "./node-api.ts";
 import { completeSuccessors, readRebuildStatus, rebuildPath, restoreData } from "./rebuild-data.ts";
@@ -32,7 +30,7 @@ export async function restoreState(
   addresses: { readonly ListenAddr: string; readonly AdvertiseAddr: string },
 ): Promise<void> {
   const query = { listenAddr: addresses.ListenAddr, advertiseAddr: addresses.AdvertiseAddr, backup: backupId };
-  const result = await node.post<RestoreResult>(`${rebuildPath}?${new URLSearchParams(query)}`, target);
+  const result = await node.post(`${rebuildPath}?${new URLSearchParams(query)}`, target);
   const { BackupCreatedAt, Services, Autolock } = result;
   session.log(`Restored the cluster state from ${BackupCreatedAt} (services: ${Services})`);
   if (Autolock) session.log("Autolock is on. Run `skein swarm unlock-key`, and store the key.");
@@ -75,7 +73,7 @@ export async function finishRebuild(session: Session, cluster: NodeApi, request:
 
 /** The backup has the address and the credentials from its own time. */
 async function updateTarget(cluster: NodeApi, { URL, Credentials }: RebuildRequest["target"]): Promise<void> {
-  const targets = await cluster.get<readonly TargetSummary[]>("/skein/v1/backups/targets");
+  const targets = await cluster.get("/skein/v1/backups/targets");
   const target = targets.find((each) => each.URL === URL.replace(/\/$/, "")) ?? targets.find(({ Default }) => Default);
   if (target !== undefined) await cluster.post(`/skein/v1/backups/targets/${target.Name}/update`, { URL, Credentials });
 }
@@ -93,7 +91,7 @@ async function inheritLabels(cluster: NodeApi, node: Node, lost: Node): Promise<
 }
 
 async function resume(session: Session, cluster: NodeApi): Promise<void> {
-  const { Originals } = await cluster.get<ManagerProbe>("/skein/v1/managers");
+  const { Originals } = await cluster.get("/skein/v1/managers");
   const running = Originals.filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
   if (running.length > 0)
     throw new CliError(

@@ -3,8 +3,6 @@ import { CliError } from "../../client/error.ts";
 import { describeStandbyCopies } from "../../client/standby.ts";
 import { hasCurrentData } from "../../client/volume.ts";
 import type { Node } from "../../model/api/responses.ts";
-import type { StandbyCopy } from "../../model/api/standby-responses.ts";
-import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { prefixProblemsWithHostName, throwIfProblems } from "./checks.ts";
 import { getNodeName, isManager, isReachable, listNodes, updateNode } from "./cluster.ts";
 import { countRunningTasks, describeImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
@@ -127,7 +125,7 @@ async function removeNode(
 
 /** Describes the data that would be lost. The leader's gate would refuse only the last step, after the node has left. */
 async function describeLostData(api: NodeApi, node: Node): Promise<readonly string[]> {
-  const copies = await api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`);
+  const copies = await api.get(`/skein/v1/volumes?node=${node.ID}`);
   const volumes = copies.filter(
     (copy) => hasCurrentData(copy) && copy.State !== "outdated" && copy.Services.length > 0,
   );
@@ -135,7 +133,7 @@ async function describeLostData(api: NodeApi, node: Node): Promise<readonly stri
     node.Status.State === "down"
       ? ["Bring the node back online", ...new Set(volumes.flatMap(({ Recovery }) => Recovery ?? []))].join("; ")
       : "Move the data with `skein service move`";
-  const standbys = await ignoreNotFound(api.get<readonly StandbyCopy[]>("/skein/v1/standby-copies"));
+  const standbys = await ignoreNotFound(api.get("/skein/v1/standby-copies"));
   return prefixProblemsWithHostName(getNodeName(node), [
     ...describeStandbyCopies(standbys ?? [], node.ID).map(
       (copy) => `the node stores ${copy}. Drain the node, and wait until \`skein volume ls\` shows the copy elsewhere`,

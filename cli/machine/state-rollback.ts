@@ -164,7 +164,7 @@ async function plan(
 }
 
 function readPlan({ host }: Machine): Promise<RollbackPlan> {
-  return createNodeApi(host).get<RollbackPlan>("/skein/v1/upgrade/rollback");
+  return createNodeApi(host).get("/skein/v1/upgrade/rollback");
 }
 
 function waitForLeader({ session, timeoutMs, unlockKey }: StateRollback, { host, facts }: Machine): Promise<void> {

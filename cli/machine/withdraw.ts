@@ -1,5 +1,4 @@
 import type { Node } from "../../model/api/responses.ts";
-import type { IngressResponse } from "../../model/http/ingress.ts";
 import { type DnsRecordSummary, recordTtlSeconds } from "../../model/http/public-dns.ts";
 import { getNodeName } from "./cluster.ts";
 import type { MaintenanceContext } from "./members.ts";
@@ -21,7 +20,7 @@ export async function waitUntilWithdrawn(
   // A ready node may have been withdrawn a moment ago, by the drain or by an interrupted command.
   let mayHaveClients = node.Status.State !== "down";
   await waitUntil(session, `${name} to be withdrawn from DNS`, timeoutMs, async () => {
-    const ingress = await cluster.get<IngressResponse>("/skein/v1/ingress");
+    const ingress = await cluster.get("/skein/v1/ingress");
     // An address that another node shares stays published.
     records = ingress.DnsRecords?.filter(({ Nodes }) => Nodes.length === 1 && Nodes[0]?.ID === node.ID) ?? [];
     const open = records.find(({ State }) => !finalStates.includes(State));

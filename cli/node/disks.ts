@@ -8,7 +8,7 @@ const itemPrefixes: Readonly<Record<DiskItem["kind"], string>> = { volume: "", l
 
 /** Lists the nodes' disks, fullest first. Has no rows if the leader is too old to report them. */
 export async function fetchDiskListing(api: Api): Promise<Listing> {
-  const nodes = (await getIfAllowed<readonly NodeDiskUsage[]>(api, "/skein/v1/usage/disks")) ?? [];
+  const nodes = (await getIfAllowed(api, "/skein/v1/usage/disks")) ?? [];
   const getShare = ({ disk }: NodeDiskUsage): number => (disk === undefined ? -1 : disk.used / (disk.size || 1));
   const format = (bytes: number | undefined): string => (bytes === undefined ? "--" : formatBytes(bytes));
   return {

@@ -1,6 +1,5 @@
 import { ApiError, UnavailableError } from "../../client/api/api.ts";
 import { waitFor } from "../../client/wait.ts";
-import type { NodeLogResponse } from "../../model/api/log-responses.ts";
 import { type Context, command } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { logFlags, toSearchQuery } from "../service/print-logs.ts";
@@ -30,23 +29,23 @@ export const logs = command({
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     const { api, terminal } = context;
-    const path = `/skein/v1/nodes/${encodeURIComponent(await resolveNodeName(api, name))}/logs`;
+    const path = `/skein/v1/nodes/${encodeURIComponent(await resolveNodeName(api, name))}/logs` as const;
     const query = {
       ...toSearchQuery(context, values),
       since: values.since && parseSinceFlag(values.since, context.now()),
     };
-    const first = await api.get<NodeLogResponse>(path, { ...query, tail: values.tail });
+    const first = await api.get(path, { ...query, tail: values.tail });
     for (const line of first.Lines) terminal.printLine(line);
     return values.follow === true ? follow(context, path, { ...query, after: first.Cursor }) : 0;
   },
 });
 
-function follow(context: Context, path: string, start: Query): Promise<number> {
+function follow(context: Context, path: `/skein/v1/nodes/${string}/logs`, start: Query): Promise<number> {
   const { api, terminal, signal } = context;
   let [query, isConnected] = [start, true];
   const poll = async (): Promise<Record<string, never>> => {
     try {
-      const { Lines, Cursor } = await api.poll<NodeLogResponse>(path, query, signal);
+      const { Lines, Cursor } = await api.poll(path, query, signal);
       for (const line of Lines) terminal.printLine(line);
       [query, isConnected] = [{ ...query, after: Cursor }, true];
     } catch (error) {

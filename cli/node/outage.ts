@@ -1,6 +1,6 @@
 import { escapeLine } from "../../client/text/escape.ts";
 import { compareNatural } from "../../client/text/strings.ts";
-import type { Outage, ServiceOutage } from "../../model/api/responses.ts";
+import type { ServiceOutage } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { formatFlag, type Listing, printList } from "../template/list.ts";
@@ -26,7 +26,7 @@ export const outage = command({
     const reference = encodeURIComponent(await resolveNodeName(api, name));
     // A drained node keeps serving routes.
     const query = values.drain === true ? { drain: "true" } : { dns: "true" };
-    const impact = await api.get<Outage>(`/skein/v1/nodes/${reference}/outage`, query);
+    const impact = await api.get(`/skein/v1/nodes/${reference}/outage`, query);
     printList(terminal, buildOutageListing(impact.Services), values);
     if (!impact.KeepsMajority) {
       terminal.warn(

@@ -1,7 +1,6 @@
 import { getIfAllowed } from "../../client/api/api.ts";
 import { describeStandbyCopies } from "../../client/standby.ts";
 import { findVolumesWithData } from "../../client/volume.ts";
-import type { StandbyCopy } from "../../model/api/standby-responses.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { type Context, command } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
@@ -48,7 +47,7 @@ export const remove = command({
 
 async function listLosses(context: Context, node: string): Promise<readonly string[]> {
   const volumes = await findVolumesWithData(context, node);
-  const copies = await getIfAllowed<readonly StandbyCopy[]>(context.api, "/skein/v1/standby-copies");
+  const copies = await getIfAllowed(context.api, "/skein/v1/standby-copies");
   return [...volumes.map(({ Name }) => `the data of volume ${Name}`), ...describeStandbyCopies(copies ?? [], node)].map(
     (data) => `make ${data} on ${node} unavailable`,
   );

@@ -30,7 +30,7 @@ export const portForward = command({
     const mappings = ports.map(parsePortMapping);
     if (isIP(address) === 0)
       throw new CliError(`invalid argument "${address}" for "--address" flag: must be an IP address`, 125);
-    const path = `/skein/v1/services/${encodeURIComponent(service)}/port-forward`;
+    const path = `/skein/v1/services/${encodeURIComponent(service)}/port-forward` as const;
     const getQuery = (port: number) => ({
       port: String(port),
       ...(replica !== undefined && { replica: String(replica) }),

@@ -22,7 +22,7 @@ export const inspect = command({
   flags: { format: stringFlag("Format output: 'json' or a Go template such as '{{.Result}}'", "f") },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, { format }, [url = ""]) => {
-    const inspection = await api.get<RouteInspection>("/skein/v1/routes/inspect", { url });
+    const inspection = await api.get("/skein/v1/routes/inspect", { url });
     if (format === "json") terminal.printLine(JSON.stringify(inspection));
     else if (format !== undefined) printTemplate(terminal, format, inspection);
     else for (const line of formatInspection(inspection)) terminal.printLine(escapeLine(line));

@@ -1,6 +1,5 @@
 import { encodeFilters } from "../../client/api/filters.ts";
 import { indentContinuationLines } from "../../client/text/escape.ts";
-import type { RouteSummary } from "../../model/api/route-responses.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { filterFlag, formatFlag, printList } from "../template/list.ts";
@@ -24,7 +23,7 @@ export const list = command({
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, { filter, format, quiet }) => {
-    const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", { filters: encodeFilters(filter) });
+    const routes = await api.get("/skein/v1/routes", { filters: encodeFilters(filter) });
     const selectedFormat = format ?? (quiet === true ? "{{.URL}}" : "table");
     printList(terminal, buildRouteListing(routes), { format: selectedFormat });
     if (selectedFormat !== "table") return 0;

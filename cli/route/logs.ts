@@ -33,13 +33,13 @@ export const logs = command({
   arguments: { min: 1, max: 1 },
   run: async (context, { follow, format, since, tail = "all" }, [service = ""]) => {
     if (format?.startsWith("table") === true) throw new CliError("--format must be json or a Go template, not a table");
-    const path = `/skein/v1/services/${encodeURIComponent(service)}/access-log`;
+    const path = `/skein/v1/services/${encodeURIComponent(service)}/access-log` as const;
     const query = { since: since === undefined ? undefined : parseSinceFlag(since, context.now()) };
     const print = createPrinter(context, format);
     // With --follow, the first request must fetch at least as many entries as later polls, even if it prints fewer.
     // Otherwise, the next poll would treat older entries as new.
     const isTailBelowPollSize = follow === true && /^\d+$/.test(tail) && Number(tail) < entriesPerPoll;
-    const first = await context.api.get<AccessLogResponse>(path, {
+    const first = await context.api.get(path, {
       ...query,
       tail: isTailBelowPollSize ? String(entriesPerPoll) : tail,
     });
@@ -61,11 +61,11 @@ export const logs = command({
 
 async function poll(
   { api, signal }: Context,
-  path: string,
+  path: `/skein/v1/services/${string}/access-log`,
   query: Readonly<Record<string, string | undefined>>,
 ): Promise<AccessLogResponse> {
   try {
-    return await api.poll<AccessLogResponse>(path, query, signal);
+    return await api.poll(path, query, signal);
   } catch (error) {
     if (!(error instanceof UnavailableError)) throw error;
     return { Entries: [], Warnings: ["the managers are unavailable; retrying"] };

@@ -73,7 +73,7 @@ async function readStatus(api: Api, stack: string): Promise<string> {
 
 /** Includes a deployed preview without services, because it keeps its data until it expires. */
 async function listPreviews(api: Api, stacks: ReadonlyMap<string, unknown>): Promise<readonly PreviewSummary[]> {
-  const previews = await ignoreNotFound(api.get<readonly PreviewSummary[]>(previewsPath));
+  const previews = await ignoreNotFound(api.get(previewsPath));
   return previews?.filter(({ Name, State }) => stacks.has(Name) || State === "deployed" || State === "restoring") ?? [];
 }
 

@@ -24,7 +24,7 @@ export async function printStackLogs(
   values: LogValues,
   [stack = "", ...services]: readonly string[],
 ): Promise<number> {
-  const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/logs`;
+  const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/logs` as const;
   try {
     await printLogs(context, values, { path, filter: { services: services.join(",") }, isTty: false, slots: 0 });
   } catch (error) {

@@ -3,7 +3,7 @@ import { prepareDeployment } from "../../client/stack/prepare.ts";
 import { findPreview, formatTimeLeft, getPreviewPath, waitForRemoval } from "../../client/stack/previews.ts";
 import type { StackRequest } from "../../client/stack/request.ts";
 import { submitDeployment } from "../../client/stack/submit.ts";
-import type { PreviewOptions, PreviewSummary } from "../../model/stack/preview.ts";
+import type { PreviewOptions } from "../../model/stack/preview.ts";
 import { startRuns } from "../backup/run.ts";
 import { waitForRuns } from "../backup/wait.ts";
 import type { Context } from "../command.ts";
@@ -18,7 +18,7 @@ export async function deployPreview(context: Context, request: StackRequest): Pr
   const { api, terminal } = context;
   const { stack } = request;
   if (request.preview?.FromBackup === true) {
-    const preview = await api.get<PreviewSummary>(getPreviewPath(stack));
+    const preview = await api.get(getPreviewPath(stack));
     if (preview.State === "deployed")
       terminal.warn(`note: preview ${stack} keeps its data; to restore the backups again, remove the preview first\n`);
     else if ((await restoreBackups(context, request, preview.Parent)) !== 0) return 1;

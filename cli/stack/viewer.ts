@@ -3,7 +3,7 @@ import type { Whoami } from "../../model/api/responses.ts";
 
 /** Returns undefined if the daemon is Docker Swarm, which has no roles. */
 export function findCaller(api: Api): Promise<Whoami | undefined> {
-  return ignoreNotFound(api.get<Whoami>("/skein/v1/access/whoami"));
+  return ignoreNotFound(api.get("/skein/v1/access/whoami"));
 }
 
 /** Whether the caller has the `view` role. That role cannot see environment variable values or driver options. */

@@ -53,7 +53,7 @@ export const backup = command({
  * file.
  */
 async function writeAtomically(path: string, content: AsyncIterable<Buffer>): Promise<void> {
-  const temporaryPath = `${path}.${process.pid}.tmp`;
+  const temporaryPath = `${path}.${process.pid}.tmp` as const;
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) {
       throw new CliError(`${path} is not a regular file: specify a file name, or - for standard output`);

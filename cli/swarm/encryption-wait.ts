@@ -10,7 +10,7 @@ export async function waitForEncryption(context: Context): Promise<void> {
   const { State, WaitingFor } = await waitFor<EncryptionStatus>(
     context,
     async (timer) => {
-      const status = await context.api.get<EncryptionStatus>("/skein/v1/encryption");
+      const status = await context.api.get("/skein/v1/encryption");
       const isOver = status.State === "on" || status.State === "off" || timer.getElapsedMs() >= timeoutMs;
       return isOver ? { done: { result: status }, lines: [] } : { lines: ["Waiting for the nodes to switch"] };
     },

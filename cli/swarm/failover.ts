@@ -3,7 +3,7 @@ import { escapeLine } from "../../client/text/escape.ts";
 import { type Progress, waitFor } from "../../client/wait.ts";
 import type { Node } from "../../model/api/responses.ts";
 import type { StandbyStatus, VolumeCopy } from "../../model/api/volume-responses.ts";
-import type { ManagerProbe, ProbedManager } from "../../model/cluster/manager-probe.ts";
+import type { ProbedManager } from "../../model/cluster/manager-probe.ts";
 import { type Context, command } from "../command.ts";
 import { confirmDataLoss } from "../confirm.ts";
 import { boolFlag } from "../flag.ts";
@@ -29,7 +29,7 @@ export const failover = command({
   arguments: { min: 0, max: 0 },
   run: async (context, values) => {
     const { api, terminal } = context;
-    const { IsLeader, HasLeader, Others } = await api.get<ManagerProbe>("/skein/v1/managers");
+    const { IsLeader, HasLeader, Others } = await api.get("/skein/v1/managers");
     if (!IsLeader && (HasLeader || Others.some((other) => other.HasLeader)))
       throw new CliError(
         'the cluster has a leader, so no failover is needed: to move a service without losing data, run "skein service failover SERVICE"',
@@ -83,7 +83,7 @@ async function waitForStandbys(
   let failure: Failure = { failed: [], replicas: [] };
   const poll = async (): Promise<Progress<Failure>> => {
     const nodes = await api.get<readonly Node[]>("/nodes");
-    const all = await api.get<readonly StandbyStatus[]>("/skein/v1/standbys", { check: "true" });
+    const all = await api.get("/skein/v1/standbys", { check: "true" });
     const replicas = all.filter(({ IsSourceLost }) => IsSourceLost);
     failure = { failed: nodes.filter(({ Status }) => Status.State === "down"), replicas };
     const needed = [...replaced.map(({ ID }) => ID), ...all.map(({ Target }) => Target?.NodeID)];
@@ -116,7 +116,7 @@ async function listReservedCopies(
 ): Promise<readonly VolumeCopy[]> {
   const blocked = replicas.filter(({ Obstacle }) => Obstacle !== undefined);
   if (blocked.length === 0) return [];
-  return (await api.get<readonly VolumeCopy[]>("/skein/v1/volumes")).filter(
+  return (await api.get("/skein/v1/volumes")).filter(
     ({ Name, Reserved, Availability }) =>
       Reserved === true && Availability === "available" && blocked.some(({ Volumes }) => Volumes.includes(Name)),
   );

@@ -47,9 +47,7 @@ export const restore = command({
     try {
       const keys = await readBackupKeys(context, { keyFile: values["key-file"], file });
       const headers = { "content-type": "application/vnd.skein.backup", "skein-backup-key": keys.join(",") };
-      terminal.print(
-        formatRestoreReport(await api.post<RestoreResult>("/skein/v1/restore", { query, headers, upload, signal })),
-      );
+      terminal.print(formatRestoreReport(await api.post("/skein/v1/restore", { query, headers, upload, signal })));
     } finally {
       upload.destroy();
     }

@@ -1,5 +1,4 @@
 import { escapeLine } from "../../client/text/escape.ts";
-import type { ManagerProbe } from "../../model/cluster/manager-probe.ts";
 import { command } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 
@@ -25,7 +24,7 @@ export const resume = command({
   arguments: { min: 0, max: 0 },
   run: async (context, { yes }) => {
     const { api, terminal } = context;
-    const probe = await api.get<ManagerProbe>("/skein/v1/managers");
+    const probe = await api.get("/skein/v1/managers");
     const running = probe.Originals.filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
     if (running.length > 0) {
       const text = `the original cluster is still running at ${running.join(", ")}. Its managers will stop their tasks, and join this cluster`;
@@ -36,7 +35,7 @@ export const resume = command({
           "this would replace the running cluster with the state of the backup: in a drill, do not resume; otherwise, stop the original managers, or add --yes",
       });
     }
-    const { Warnings } = await api.post<{ readonly Warnings: readonly string[] }>("/skein/v1/resume");
+    const { Warnings } = await api.post("/skein/v1/resume");
     for (const line of Warnings.length === 0 ? confirmation : [`Nothing to do: ${Warnings.join("; ")}.`])
       terminal.printLine(line);
     return 0;

@@ -3,9 +3,7 @@ import { ignoreNotFound } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { isCurrentCopy } from "../../client/volume.ts";
 import type { Info, Network, SecretOrConfig, Service, Swarm } from "../../model/api/responses.ts";
-import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { takeoverLabel } from "../../model/labels/takeover.ts";
-import type { DoctorReport } from "../../model/network/doctor.ts";
 import { requestsEncryption } from "../../model/network/encryption.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { describeHealthProblem, getNodeName, listNodes, sshLabel, updateNode } from "../machine/cluster.ts";
@@ -72,7 +70,7 @@ function formatAddress(address: Member["address"]): string {
  */
 export async function checkNetwork({ skein, members, state }: Takeover): Promise<void> {
   const Nodes = members.flatMap(({ id }) => state.ids[id] ?? []);
-  const { Findings } = await skein.post<DoctorReport>("/skein/v1/doctor", { Nodes });
+  const { Findings } = await skein.post("/skein/v1/doctor", { Nodes });
   const errors = Findings.filter(
     ({ Severity, To }) => Severity === "error" && members.some(({ hostname }) => hostname === To),
   );
@@ -159,12 +157,12 @@ export async function importObjects(
  * Skein must use only the copies that are currently mounted.
  */
 export async function abandonUnusedCopies({ skein, state, session }: Takeover, { volumes }: Plan): Promise<void> {
-  const all = await skein.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false");
+  const all = await skein.get("/skein/v1/volumes?size=false");
   for (const [name, nodes] of volumes) {
     const mountingNodeIds = [...nodes].map((id) => state.ids[id]);
     const copies = all.filter(({ Name, Content }) => Name === name && Content !== "remote");
     const unusedCopies = copies.filter((copy) => !mountingNodeIds.includes(copy.NodeID) && isCurrentCopy(copy));
-    const path = `/skein/v1/volumes/${encodeURIComponent(name)}`;
+    const path = `/skein/v1/volumes/${encodeURIComponent(name)}` as const;
     const isUsedCopyAbandoned = copies.some((copy) => mountingNodeIds.includes(copy.NodeID) && !isCurrentCopy(copy));
     if (mountingNodeIds.length === 1 && isUsedCopyAbandoned)
       await skein.post(`${path}/use?node=${mountingNodeIds[0]}&empty=true`);

@@ -2,7 +2,6 @@ import { ignoreNotFound } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { hasRouteLabels } from "../../client/service/urls.ts";
 import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
-import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { switchLabel } from "../../model/labels/takeover.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { throwIfProblems, prefixProblemsWithHostName as withName } from "../machine/checks.ts";
@@ -260,7 +259,7 @@ async function locateReplicas(takeover: Takeover, orchestrator: Orchestrator, sa
     api.get<readonly Service[]>("/services"),
     api.get<readonly Task[]>("/tasks"),
     listNodes(api),
-    orchestrator === "Skein" ? api.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false") : [],
+    orchestrator === "Skein" ? api.get("/skein/v1/volumes?size=false") : [],
   ]);
   const swarmIds = [...members.map(({ id }) => id), ...Object.keys(state.nodes)];
   const toSwarmId = (id = ""): string => swarmIds.find((swarmId) => state.ids[swarmId] === id) ?? id;

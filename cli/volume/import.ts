@@ -6,7 +6,6 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
-import type { ImportResult } from "../../model/volume/import-protocol.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
 import { stringFlag } from "../flag.ts";
@@ -41,7 +40,7 @@ export const importVolume = command({
       upload: selectArchive(context, source ?? "-", done.signal),
     };
     const { PreviousVolume } = await context.api
-      .post<ImportResult>(`${getVolumePath(name)}/import`, {
+      .post(`${getVolumePath(name)}/import`, {
         query: { node, hostPath },
         signal: context.signal,
         ...archive,

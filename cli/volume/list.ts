@@ -27,7 +27,7 @@ export const list = command({
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const size = values.quiet === true || values["no-size"] === true ? undefined : "true";
-    const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node: values.node, size });
+    const copies = await api.get("/skein/v1/volumes", { node: values.node, size });
     // Scripts pass the names from --quiet to commands that do not accept standby copies.
     const standbyRows =
       values.quiet === true ? [] : await listStandbyRows(api, { node: values.node, withSize: size !== undefined });

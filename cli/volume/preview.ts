@@ -7,7 +7,7 @@ export const dryRunFlag = boolFlag("Check the command and show its effects, with
 
 export type CopyQuery = Readonly<Record<string, string | undefined>>;
 
-export function getVolumePath(name: string): string {
+export function getVolumePath(name: string): `/skein/v1/volumes/${string}` {
   return `/skein/v1/volumes/${encodeURIComponent(name)}`;
 }
 

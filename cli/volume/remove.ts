@@ -74,7 +74,7 @@ export async function removeCopy(
 ): Promise<void> {
   const { node } = query;
   const fetchCopy = async (): Promise<VolumeCopy | undefined> =>
-    (await context.api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node })).find(({ Name }) => Name === name);
+    (await context.api.get("/skein/v1/volumes", { node })).find(({ Name }) => Name === name);
   const before = await fetchCopy();
   await context.api.delete(getVolumePath(name), query);
   const poll = async () => {

@@ -50,7 +50,7 @@ export const reset = command({
 });
 
 function listCopies({ api }: Context, node: string): Promise<readonly VolumeCopy[]> {
-  return api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
+  return api.get("/skein/v1/volumes", { node });
 }
 
 async function requireVolumes(context: Context, names: readonly string[], node: string): Promise<void> {

@@ -1,6 +1,5 @@
 import { describeReservedCopy } from "../../base/reserved-volume.ts";
 import { CliError } from "../../client/error.ts";
-import type { VolumeCopy, VolumeDecision } from "../../model/api/volume-responses.ts";
 import { type Context, command } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
@@ -69,7 +68,7 @@ async function requireUsable(
   node: string,
   allowsEmpty: boolean,
 ): Promise<void> {
-  const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node });
+  const copies = await api.get("/skein/v1/volumes", { node });
   const existing = copies.filter(({ Availability }) => Availability !== "missing" && Availability !== "removed");
   const reserved = existing.find(({ Name, Reserved }) => Reserved === true && names.includes(Name));
   if (reserved !== undefined) throw new CliError(describeReservedCopy(reserved.Name, node));
@@ -107,8 +106,8 @@ async function postVolumeDecisions(
   if (isDryRun === true) return printDryRun(context, effects);
   if (prompts) await confirmDataLoss(context, { yes, summary: formatEffects(effects).join("\n") });
   return await forEachName(context, names, async (name) => {
-    const path = `${getVolumePath(name)}/${action}`;
-    const { Warnings } = await context.api.post<VolumeDecision>(path, { query });
+    const path = `${getVolumePath(name)}/${action}` as const;
+    const { Warnings } = await context.api.post(path, { query });
     for (const warning of Warnings) context.terminal.warn(`Warning: ${warning}\n`);
     return name;
   });

@@ -7,7 +7,6 @@ import { isOnNode } from "../../client/standby.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import { formatBytes } from "../../client/text/size.ts";
 import type { StandbyCopy } from "../../model/api/standby-responses.ts";
-import type { StandbyStatus } from "../../model/api/volume-responses.ts";
 
 /* The standby copies in `volume ls` and `volume rm`. Kept copies and snapshots appear under their Docker volume's name. */
 
@@ -19,9 +18,9 @@ export async function listStandbyRows(
   api: Api,
   { node, withSize }: { readonly node: string | undefined; readonly withSize: boolean },
 ): Promise<readonly Row[]> {
-  const copies = (await getIfAllowed<readonly StandbyCopy[]>(api, path, { size: `${withSize}` })) ?? [];
+  const copies = (await getIfAllowed(api, path, { size: `${withSize}` })) ?? [];
   // The statuses add the copies that are incomplete.
-  const statuses = (await getIfAllowed<readonly StandbyStatus[]>(api, "/skein/v1/standbys")) ?? [];
+  const statuses = (await getIfAllowed(api, "/skein/v1/standbys")) ?? [];
   const otherRows = statuses.flatMap(({ Volumes, Target, Copy, ServiceName: Services }) => {
     if (Target === undefined || copies.some(({ ID }) => ID === Copy?.ID)) return [];
     const Age = Copy === undefined ? "N/A" : formatAge(Copy.AgeSeconds * 1_000);
@@ -58,7 +57,7 @@ function formatNames({ Volumes }: StandbyCopy): string {
 }
 
 export function fetchStandbyCopies(api: Api, query: Query = {}): Promise<readonly StandbyCopy[]> {
-  return api.get<readonly StandbyCopy[]>(path, query);
+  return api.get(path, query);
 }
 
 /** Returns the description of a kept copy, and the function that removes it. Throws for any other copy. */

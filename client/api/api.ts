@@ -1,3 +1,4 @@
+import type { ResponseOf } from "../../model/api/route-types.ts";
 import type { Loss } from "../../model/cluster/loss.ts";
 import { CliError } from "../error.ts";
 import { indentContinuationLines } from "../text/escape.ts";
@@ -13,17 +14,31 @@ export interface PostOptions {
 
 /**
  * A daemon's REST API. The CLI implements it with node:http, and the dashboard with fetch. JSON responses are assumed
- * to match the documented types.
+ * to match the table of routes, or `Body` for a route of Docker.
  */
 export interface Api {
-  get<ResponseBody>(path: string, query?: Query, headers?: PostOptions["headers"]): Promise<ResponseBody>;
+  get<Body, const Path extends string = string>(
+    path: Path,
+    query?: Query,
+    headers?: PostOptions["headers"],
+  ): Promise<ResponseOf<"GET", Path, Body>>;
   /**
    * Like `get`, but throws UnavailableError immediately if the managers are unavailable. Use this method in callers
    * that have their own retry loop.
    */
-  poll<ResponseBody>(path: string, query: Query, signal: AbortSignal): Promise<ResponseBody>;
-  post<ResponseBody>(path: string, options?: PostOptions): Promise<ResponseBody>;
-  delete<ResponseBody = void>(path: string, query?: Query): Promise<ResponseBody>;
+  poll<Body, const Path extends string = string>(
+    path: Path,
+    query: Query,
+    signal: AbortSignal,
+  ): Promise<ResponseOf<"GET", Path, Body>>;
+  post<Body, const Path extends string = string>(
+    path: Path,
+    options?: PostOptions,
+  ): Promise<ResponseOf<"POST", Path, Body>>;
+  delete<Body = void, const Path extends string = string>(
+    path: Path,
+    query?: Query,
+  ): Promise<ResponseOf<"DELETE", Path, Body>>;
   /** Returns the response as a stream, which the caller must consume. */
   stream(path: string, query: Query, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
 }
@@ -85,9 +100,13 @@ export async function ignoreNotFound<Body>(request: Promise<Body>): Promise<Body
 }
 
 /** Reads optional details. Returns undefined if the caller may not read them, or if they do not exist. */
-export async function getIfAllowed<Body>(api: Api, ...request: Parameters<Api["get"]>): Promise<Body | undefined> {
+export async function getIfAllowed<Body, const Path extends string = string>(
+  api: Api,
+  path: Path,
+  query?: Query,
+): Promise<ResponseOf<"GET", Path, Body> | undefined> {
   try {
-    return await api.get<Body>(...request);
+    return await api.get<Body, Path>(path, query);
   } catch (error) {
     if (error instanceof ApiError && [403, 404].includes(error.status)) return undefined;
     throw error;

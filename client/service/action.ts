@@ -1,4 +1,4 @@
-import type { Service, ServiceUpdateResponse } from "../../model/api/responses.ts";
+import type { Service } from "../../model/api/responses.ts";
 import type { Query } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { indentContinuationLines } from "../text/escape.ts";
@@ -10,6 +10,6 @@ export async function postServiceAction(
   verb: "stop" | "start" | "restart",
   query: Query = {},
 ): Promise<void> {
-  const response = await api.post<ServiceUpdateResponse | undefined>(`/skein/v1/services/${ID}/${verb}`, { query });
+  const response = await api.post(`/skein/v1/services/${ID}/${verb}`, { query });
   for (const warning of response?.Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
 }

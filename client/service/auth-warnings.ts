@@ -47,7 +47,7 @@ function listUsers(route: RouteSummary, isAffected: (service: string) => boolean
 /** Returns undefined on failure. The removal reports the error itself. */
 async function listRoutes({ api }: ClientContext): Promise<readonly RouteSummary[] | undefined> {
   try {
-    return await api.get<readonly RouteSummary[]>("/skein/v1/routes");
+    return await api.get("/skein/v1/routes");
   } catch (error) {
     if (error instanceof CliError) return undefined;
     throw error;

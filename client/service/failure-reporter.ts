@@ -1,4 +1,4 @@
-import type { Explanation, Task } from "../../model/api/responses.ts";
+import type { Task } from "../../model/api/responses.ts";
 import type { Crash } from "../../model/api/rollout-responses.ts";
 import { ignoreNotFound } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
@@ -45,9 +45,9 @@ export class FailureReporter {
   async printCause(view: Rollout): Promise<void> {
     if (view.Replicas.some(({ Crash }) => Crash !== undefined)) return this.printLatest([view]);
     const { api, signal } = this.#context;
-    const path = `/skein/v1/services/${encodeURIComponent(view.name)}/explain`;
+    const path = `/skein/v1/services/${encodeURIComponent(view.name)}/explain` as const;
     const explanation = await api
-      .poll<Explanation>(path, {}, AbortSignal.any([signal, AbortSignal.timeout(explainTimeoutMs)]))
+      .poll(path, {}, AbortSignal.any([signal, AbortSignal.timeout(explainTimeoutMs)]))
       .catch(() => signal.throwIfAborted()); // The caller reports the failure itself in any case.
     const [failure] = explanation?.Failures ?? [];
     if (failure !== undefined)

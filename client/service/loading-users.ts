@@ -1,5 +1,4 @@
 import type { Service } from "../../model/api/responses.ts";
-import type { RouteSummary } from "../../model/api/route-responses.ts";
 import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import type { Rollout } from "./rollout.ts";
@@ -18,7 +17,7 @@ export async function listServicesLoadingUsers(
     .map(({ ID }) => ID);
   if (service.length === 0) return [];
   const filters = encodeFilters([], { service });
-  const routes = await api.poll<readonly RouteSummary[]>("/skein/v1/routes", { filters }, signal);
+  const routes = await api.poll("/skein/v1/routes", { filters }, signal);
   return routes.filter(({ IsLoadingUsers }) => IsLoadingUsers === true).map(({ ServiceID }) => ServiceID);
 }
 

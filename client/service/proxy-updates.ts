@@ -17,7 +17,7 @@ export async function waitForProxies(
   let hosts = "";
   const poll = async (): Promise<Progress<readonly PendingProxy[]>> => {
     const query = { filters: encodeFilters([], filters) };
-    const proxies = await context.api.get<readonly PendingProxy[]>("/skein/v1/routes/pending", query);
+    const proxies = await context.api.get("/skein/v1/routes/pending", query);
     const updating = proxies.filter(({ Error: error }) => error === undefined);
     if (updating.length === 0) return { done: { result: proxies } };
     hosts = escapeLine(updating.map(({ Hostname }) => Hostname).join(", "));

@@ -1,7 +1,6 @@
 import { isUnhealthyError } from "../../base/docker/unhealthy.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import { failureLogLines } from "../../base/failure-log.ts";
-import type { HealthOutputResponse } from "../../model/api/log-responses.ts";
 import type { Task } from "../../model/api/responses.ts";
 import { ApiError, readChunks } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
@@ -24,7 +23,7 @@ export async function describeTaskOutput(context: ClientContext, taskId: string)
     return `  failed to read ${subject}: ${escapeLine(reason.trim())}\n`;
   };
   const describeHealth = async (): Promise<string> => {
-    const { Output } = await api.poll<HealthOutputResponse>(`/skein/v1/tasks/${taskId}/health`, {}, signal);
+    const { Output } = await api.poll(`/skein/v1/tasks/${taskId}/health`, {}, signal);
     return Output === "" ? "" : `  Health check output:\n${quote(splitLines(Output))}`;
   };
   const describe = async (): Promise<string> => {

@@ -1,4 +1,3 @@
-import type { RouteSummary } from "../../model/api/route-responses.ts";
 import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 
@@ -6,7 +5,7 @@ import { encodeFilters } from "../api/filters.ts";
 export async function fetchServiceUrls(api: Api, id: string, labels: object): Promise<readonly string[]> {
   if (!hasRouteLabels(labels)) return [];
   const filters = encodeFilters([], { service: [id] });
-  const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", { filters });
+  const routes = await api.get("/skein/v1/routes", { filters });
   return routes.flatMap(({ URLs, ServiceName }) => URLs.map((url) => `Route ${url} -> ${ServiceName}`));
 }
 

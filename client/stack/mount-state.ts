@@ -1,4 +1,4 @@
-import type { Info, Service, Task, Whoami } from "../../model/api/responses.ts";
+import type { Info, Service, Task } from "../../model/api/responses.ts";
 import type { Api } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import type { MountState } from "../compose/convert/local-mounts.ts";
@@ -35,11 +35,11 @@ async function listMissingSourceErrors(api: Api, { ID, Spec }: Service): Promise
  */
 export async function findNodePaths(api: Api, mounts: readonly Volume[]): Promise<ReadonlySet<string> | undefined> {
   if ((await api.get<Info>("/info")).Swarm.Nodes !== 1) return undefined;
-  const caller = await api.get<Whoami>("/skein/v1/access/whoami");
+  const caller = await api.get("/skein/v1/access/whoami");
   if (caller.Role !== "admin" && !caller.Privileged) return undefined;
   const paths = new Set<string>();
   for (const { source: path = "", bind } of mounts) {
-    const { Exists } = await api.get<{ readonly Exists: boolean }>("/skein/v1/host-path", { path });
+    const { Exists } = await api.get("/skein/v1/host-path", { path });
     if (bind?.create_host_path === true || Exists) paths.add(path);
   }
   return paths;

@@ -9,7 +9,7 @@ import { waitFor } from "../wait.ts";
 export const previewsPath = "/skein/v1/previews";
 const removalTimeoutMs = 120_000;
 
-export function getPreviewPath(stack: string): string {
+export function getPreviewPath(stack: string): `/skein/v1/previews/${string}` {
   return `${previewsPath}/${encodeURIComponent(stack)}`;
 }
 
@@ -18,7 +18,7 @@ export function mayBePreview(stack: string): boolean {
 }
 
 export async function findPreview(api: Api, stack: string): Promise<PreviewSummary | undefined> {
-  return mayBePreview(stack) ? await ignoreNotFound(api.get<PreviewSummary>(getPreviewPath(stack))) : undefined;
+  return mayBePreview(stack) ? await ignoreNotFound(api.get(getPreviewPath(stack))) : undefined;
 }
 
 export function formatTimeLeft({ ExpiresInMs }: PreviewSummary): string {

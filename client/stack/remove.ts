@@ -30,9 +30,8 @@ export async function removeStack(context: ClientContext, stack: string): Promis
     if (objects.length === 0) return "removed";
     // Docker Swarm does not have this route.
     if (rounds === 0) {
-      const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/removal`;
-      const accepted =
-        (await ignoreNotFound(api.post<{ Warnings?: readonly string[] } | undefined>(path)))?.Warnings ?? [];
+      const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/removal` as const;
+      const accepted = (await ignoreNotFound(api.post(path)))?.Warnings ?? [];
       // The losses of the whole stack include those of its single services.
       if (accepted.length > 0) query = { accept: everyLoss };
     }

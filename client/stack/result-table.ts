@@ -32,7 +32,7 @@ export async function formatResultTable(api: Api, subject: ResultSubject): Promi
       if (error instanceof MissingRouteError) return undefined;
       throw error;
     }),
-    api.get<readonly RouteSummary[]>("/skein/v1/routes", { filters: encodeFilters([], { stack: [stack] }) }),
+    api.get("/skein/v1/routes", { filters: encodeFilters([], { stack: [stack] }) }),
   ]);
   // During an upgrade, a manager of the previous version has no table. The revision's state is then the result.
   if (found === undefined) return { text: "", down: [] };

@@ -7,7 +7,7 @@ import type {
 import { type Api, ignoreNotFound } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 
-export function getStackPath(stack: string): string {
+export function getStackPath(stack: string): `/skein/v1/stacks/${string}` {
   return `/skein/v1/stacks/${encodeURIComponent(stack)}`;
 }
 
@@ -22,7 +22,7 @@ export function getStackStatus(api: Api, stack: string, revision?: number): Prom
 
 export async function findLastRevision(api: Api, stack: string): Promise<StackRevisionDetails | undefined> {
   const last = (await ignoreNotFound(listRevisions(api, stack)))?.at(-1);
-  return last && ignoreNotFound(api.get<StackRevisionDetails>(`${getStackPath(stack)}/revisions/${last.Number}`));
+  return last && ignoreNotFound(api.get(`${getStackPath(stack)}/revisions/${last.Number}`));
 }
 
 /** A rollback or an import shows the message of its deploy first, because that message says which version runs. */
@@ -47,7 +47,7 @@ export async function postRevision(
 ): Promise<StackDeployResponse> {
   signal.throwIfAborted();
   try {
-    return await api.post<StackDeployResponse>(`${getStackPath(stack)}/${action}`, { body, signal });
+    return await api.post(`${getStackPath(stack)}/${action}`, { body, signal });
   } catch (error) {
     if (signal.aborted && body.DryRun !== true)
       terminal.warn(

@@ -1,4 +1,4 @@
-import type { SecretOrConfig, Service, Whoami } from "../../model/api/responses.ts";
+import type { SecretOrConfig, Service } from "../../model/api/responses.ts";
 import type { IngressResponse } from "../../model/http/ingress.ts";
 import { type Api, ApiError } from "../api/api.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
@@ -179,6 +179,6 @@ function withNewestVersion(spec: Service["Spec"], { kind, versions, newest }: Ro
 
 /** Only admins can read the ingress settings. A denied request would appear in the audit log, so the role is checked first. */
 async function readIngress(api: Api): Promise<IngressResponse | undefined> {
-  const { Role } = await api.get<Whoami>("/skein/v1/access/whoami");
-  return Role === "admin" ? api.get<IngressResponse>("/skein/v1/ingress") : undefined;
+  const { Role } = await api.get("/skein/v1/access/whoami");
+  return Role === "admin" ? api.get("/skein/v1/ingress") : undefined;
 }

@@ -27,7 +27,7 @@ export async function checkRoutes(
   if (service.length === 0) return 0;
   const proxyCode = await waitForProxies(context, { stack: [stack] }, { quiet: options.quiet, timeoutMs: ms });
   const poll = async (): Promise<Progress<readonly RouteSummary[]>> => {
-    const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", {
+    const routes = await api.get("/skein/v1/routes", {
       filters: encodeFilters([], { service }),
     });
     return routes.some(({ IsLoadingUsers }) => IsLoadingUsers === true)

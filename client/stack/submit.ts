@@ -1,4 +1,4 @@
-import type { StackContent, StackDeployResponse, StackPartResponse } from "../../model/stack/api.ts";
+import type { StackContent, StackDeployResponse } from "../../model/stack/api.ts";
 import { ApiError } from "../api/api.ts";
 import { diffService } from "../compose/convert/service-diff.ts";
 import { describeUnresolvedImages } from "../compose/convert/unresolved-images.ts";
@@ -45,7 +45,7 @@ async function upload(context: ClientContext, stack: string, body: DeployBody): 
     const Parts: string[] = [];
     const options = { query: { upload: crypto.randomUUID() }, signal };
     for (const part of parts)
-      Parts.push((await api.post<StackPartResponse>(`${getStackPath(stack)}/parts`, { ...options, body: part })).ID);
+      Parts.push((await api.post(`${getStackPath(stack)}/parts`, { ...options, body: part })).ID);
     const remainder: DeployBody = { ...body, Services: [], Secrets: [], Configs: [], Parts };
     try {
       return await postRevision(context, stack, "deploy", remainder);

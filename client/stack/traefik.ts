@@ -1,4 +1,4 @@
-import type { Service, Whoami } from "../../model/api/responses.ts";
+import type { Service } from "../../model/api/responses.ts";
 import type { Api } from "../api/api.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
 import type { StackRequest } from "./request.ts";
@@ -17,7 +17,7 @@ export async function listRouteHints(api: Api, { stack, compose }: StackRequest)
 async function mayHaveTraefik(api: Api, { services = {} }: Compose): Promise<boolean> {
   if (Object.values(services).some(({ image, command }) => isTraefik(image, command))) return true;
   // A user who is limited to stacks cannot see all services.
-  const caller = await api.get<Whoami>("/skein/v1/access/whoami");
+  const caller = await api.get("/skein/v1/access/whoami");
   if ((caller.Stacks ?? []).length > 0) return true;
   return (await api.get<readonly Service[]>("/services")).some(({ Spec }) => {
     const { Image, Args } = Spec.TaskTemplate.ContainerSpec;

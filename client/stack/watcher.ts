@@ -119,9 +119,9 @@ export class RevisionWatcher {
   async #fetchRevision(timeoutMs: number): Promise<StackRevisionDetails> {
     const { api, signal } = this.#context;
     const deadline = AbortSignal.timeout(timeoutMs);
-    const path = `${getStackPath(this.#stack)}/revisions/${this.#number}`;
+    const path = `${getStackPath(this.#stack)}/revisions/${this.#number}` as const;
     try {
-      const revision = await api.poll<StackRevisionDetails>(path, {}, AbortSignal.any([signal, deadline]));
+      const revision = await api.poll(path, {}, AbortSignal.any([signal, deadline]));
       // A stack that is removed and deployed again reuses the numbers.
       if (revision.CreatedAt === (this.#revision ?? revision).CreatedAt) return revision;
     } catch (error) {

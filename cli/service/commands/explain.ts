@@ -6,7 +6,6 @@ import { escapeLine } from "../../../client/text/escape.ts";
 import { compareNatural } from "../../../client/text/strings.ts";
 import type { Explanation } from "../../../model/api/responses.ts";
 import type { RouteSummary } from "../../../model/api/route-responses.ts";
-import type { VolumeCopy } from "../../../model/api/volume-responses.ts";
 import { type Context, command } from "../../command.ts";
 import { buildRouteListing, listRouteProblems } from "../../route/listing.ts";
 import { formatFlag, type Listing, printList } from "../../template/list.ts";
@@ -31,7 +30,7 @@ export const explain = command({
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     const { api, terminal } = context;
-    const response = await api.get<Explanation>(`/skein/v1/services/${encodeURIComponent(name)}/explain`);
+    const response = await api.get(`/skein/v1/services/${encodeURIComponent(name)}/explain`);
     const isTable = (values.format ?? "table") === "table";
     if (isTable && response.Warnings !== undefined) {
       for (const warning of response.Warnings) terminal.printLine(escapeLine(warning));
@@ -68,7 +67,7 @@ export const explain = command({
 });
 
 async function printRecoveries({ api, terminal }: Context, { ServiceName }: Explanation): Promise<void> {
-  const copies = (await getIfAllowed<readonly VolumeCopy[]>(api, "/skein/v1/volumes")) ?? [];
+  const copies = (await getIfAllowed(api, "/skein/v1/volumes")) ?? [];
   const lines = copies
     .filter(({ Services, Recovery }) => Recovery !== undefined && Services.includes(ServiceName))
     .map(({ Hostname, Recovery }) => `The data on ${Hostname} is unavailable: ${Recovery}`);

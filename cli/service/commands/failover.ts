@@ -12,7 +12,7 @@ import {
 import { escapeLine } from "../../../client/text/escape.ts";
 import { type Progress, waitFor } from "../../../client/wait.ts";
 import type { Node, Service } from "../../../model/api/responses.ts";
-import type { ServiceFailover, StandbyStatus, VolumeCopy } from "../../../model/api/volume-responses.ts";
+import type { ServiceFailover, StandbyStatus } from "../../../model/api/volume-responses.ts";
 import { type Context, command } from "../../command.ts";
 import { confirm, confirmDataLoss } from "../../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../../flag.ts";
@@ -57,7 +57,7 @@ export const failover = command({
       ...(values["dry-run"] !== true && { authorize: "true" }),
       ...(copyId !== undefined && { copy: copyId, slot: values.slot }),
     };
-    const all = await context.api.get<readonly StandbyStatus[]>("/skein/v1/standbys", query);
+    const all = await context.api.get("/skein/v1/standbys", query);
     const selected = all.filter(({ Slot }) => values.slot === undefined || `${Slot}` === values.slot);
     const subject = values.slot === undefined ? `service ${name}` : `replica ${values.slot} of service ${name}`;
     if (selected.length === 0)
@@ -93,7 +93,7 @@ export const nodeFailover = command({
   arguments: { min: 1, max: 1 },
   run: async (context, values, [name = ""]) => {
     const { api } = context;
-    const all = await api.get<readonly StandbyStatus[]>("/skein/v1/standbys", { check: "true" });
+    const all = await api.get("/skein/v1/standbys", { check: "true" });
     // Compare the names first, because the node may have been removed from the cluster.
     const isNamed = all.some(({ Source }) => Source.Hostname === name);
     const id = isNamed ? undefined : (await api.get<Node>(`/nodes/${encodeURIComponent(name)}`)).ID;
@@ -114,7 +114,7 @@ export async function reportRemainingVolumes(
   replicas: readonly StandbyStatus[],
 ): Promise<void> {
   const covered = new Set(replicas.flatMap(({ Volumes }) => Volumes));
-  for (const copy of await api.get<readonly VolumeCopy[]>("/skein/v1/volumes")) {
+  for (const copy of await api.get("/skein/v1/volumes")) {
     const { Name, NodeID, Hostname, Content, Stale, Services } = copy;
     if (NodeID !== nodeId || covered.has(Name) || Content !== "data" || Stale || Services.length === 0) continue;
     const text = `${Services.join(", ")} stays on ${Hostname}, because volume ${Name} has no standby copy: see "skein service ps --no-trunc ${Services.join(" ")}"`;
@@ -187,7 +187,7 @@ export async function failOver(
   if (switched.size === 0) return exitCode;
   const targets = await Promise.all(
     [...switched.values()].map(async ({ ID, UpdateStatus }) => {
-      const { Slot, EndedAt } = await context.api.get<ServiceFailover>(`/skein/v1/services/${ID}/failover`);
+      const { Slot, EndedAt } = await context.api.get(`/skein/v1/services/${ID}/failover`);
       const restored = { restoredSlot: Slot, restoredAt: EndedAt };
       return { id: ID, previousUpdateStartTime: UpdateStatus?.StartedAt, ignoresReleaseAndCanary: true, ...restored };
     }),
@@ -206,7 +206,7 @@ async function selectReplicas(context: Context, replicas: readonly StandbyStatus
 
 async function reportFailover(context: Context, { ID, Spec }: Service, { quiet }: Options): Promise<void> {
   const poll = async (): Promise<Progress<ServiceFailover>> => {
-    const result = await context.api.get<ServiceFailover>(`/skein/v1/services/${ID}/failover`);
+    const result = await context.api.get(`/skein/v1/services/${ID}/failover`);
     return result.State === "installing" ? { lines: [`Installing the copy on ${result.To}`] } : { done: { result } };
   };
   const interruptHint = "The failover continues in the background.";

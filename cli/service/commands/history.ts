@@ -23,7 +23,7 @@ export const history = command({
   },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal, now }, values, [name = ""]) => {
-    const revisions = await api.get<readonly Revision[]>(`/skein/v1/services/${encodeURIComponent(name)}/history`);
+    const revisions = await api.get(`/skein/v1/services/${encodeURIComponent(name)}/history`);
     printList(terminal, buildRevisionListing(revisions, now()), values);
     return 0;
   },

@@ -38,7 +38,7 @@ export const move = command({
     if (isDryRun === true && to === undefined) throw createUsageError("skein: --dry-run requires --to", usage, 1);
     const { api, terminal } = context;
     const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
-    const path = `/skein/v1/services/${service.ID}/move`;
+    const path = `/skein/v1/services/${service.ID}/move` as const;
     if (isDryRun === true) return printDryRun(context, await fetchEffects(context, path, { node: to, slot }));
     if (cancel === true) await api.delete(path);
     if (to !== undefined) await api.post(path, { query: { node: to, slot } });
@@ -57,7 +57,7 @@ export async function reportMove(
   { quiet, isOnce }: { readonly quiet: boolean | undefined; readonly isOnce: boolean },
 ): Promise<number> {
   const { terminal } = context;
-  const path = `/skein/v1/services/${service.ID}/move`;
+  const path = `/skein/v1/services/${service.ID}/move` as const;
   const result = await followMove(context, path, { isQuiet: quiet === true, isOnce });
   const task = `${service.Spec.Name}.${result.Slot}`;
   if (result.State === "failed")
@@ -75,11 +75,11 @@ export async function reportMove(
 /** Shows the progress until the move has finished, and returns its final status. */
 async function followMove(
   context: Context,
-  path: string,
+  path: `/skein/v1/services/${string}/move`,
   { isQuiet, isOnce }: { readonly isQuiet: boolean; readonly isOnce: boolean },
 ): Promise<ServiceMove> {
   const poll = async (): Promise<Progress<ServiceMove>> => {
-    const status = await context.api.get<ServiceMove>(path);
+    const status = await context.api.get(path);
     if (status.State === "completed" || status.State === "failed") return { done: { result: status } };
     return {
       done: isOnce ? { result: status } : undefined,

@@ -3,7 +3,7 @@ import { getTimeoutMs } from "../../../client/service/wait.ts";
 import { escapeLine, indentContinuationLines } from "../../../client/text/escape.ts";
 import { alignColumns } from "../../../client/text/table.ts";
 import { type Progress, waitFor } from "../../../client/wait.ts";
-import type { Node, Rebalance, Service } from "../../../model/api/responses.ts";
+import type { Node, Service } from "../../../model/api/responses.ts";
 import { type Context, command, createUsageError } from "../../command.ts";
 import { boolFlag } from "../../flag.ts";
 import { forEachName } from "../../for-each-name.ts";
@@ -37,7 +37,7 @@ export const rebalance = command({
     const timeoutMs = getTimeoutMs(values);
     return forEachName(context, names, async (name) => {
       if (values.all === true) {
-        const { BlockedReason } = await context.api.get<Rebalance>(getRebalancePath(name));
+        const { BlockedReason } = await context.api.get(getRebalancePath(name));
         if (BlockedReason !== undefined) return `${name}: skipped, because it ${BlockedReason}`;
       }
       await context.api.post(getRebalancePath(name));
@@ -59,7 +59,7 @@ async function showMoves({ api, terminal }: Context, names: readonly string[]): 
   const hostnames = new Map(nodes.map((node) => [node.ID, node.Description.Hostname]));
   const lines: string[] = [];
   for (const name of names) {
-    const { Moves } = await api.get<Rebalance>(getRebalancePath(name));
+    const { Moves } = await api.get(getRebalancePath(name));
     for (const { Slot, From, To } of Moves) {
       const cells = [`${name}.${Slot}`, hostnames.get(From) ?? From, hostnames.get(To) ?? To];
       lines.push(cells.map(escapeLine).join("\t"));
@@ -72,7 +72,7 @@ async function showMoves({ api, terminal }: Context, names: readonly string[]): 
 /** Waits for the rebalance to finish and returns its status message. */
 function waitForRebalance(context: Context, name: string, timeoutMs: number): Promise<string> {
   const poll = async (): Promise<Progress<string>> => {
-    const { Status } = await context.api.get<Rebalance>(getRebalancePath(name));
+    const { Status } = await context.api.get(getRebalancePath(name));
     if (Status?.State === "stopped") throw new CliError(`${name}: ${indentContinuationLines(Status.Message)}`);
     return Status?.State === "running" ? {} : { done: { result: Status?.Message ?? "" } };
   };
@@ -82,6 +82,6 @@ function waitForRebalance(context: Context, name: string, timeoutMs: number): Pr
   return waitFor(context, poll, { timeout: timeoutMs > 0 ? { ms: timeoutMs, onExpiry } : undefined });
 }
 
-function getRebalancePath(name: string): string {
+function getRebalancePath(name: string): `/skein/v1/services/${string}/rebalance` {
   return `/skein/v1/services/${encodeURIComponent(name)}/rebalance`;
 }

@@ -2,7 +2,7 @@ import type { Api } from "../../../client/api/api.ts";
 import { sendSpec } from "../../../client/service/spec/send.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
 import { indentContinuationLines } from "../../../client/text/escape.ts";
-import type { Service, ServiceCreateResponse } from "../../../model/api/responses.ts";
+import type { Service } from "../../../model/api/responses.ts";
 import { command } from "../../command.ts";
 import { boolFlag, uintFlag } from "../../flag.ts";
 import { waitFlags } from "../spec/flags.ts";
@@ -45,10 +45,9 @@ async function requestRollback(
   { to, yes }: { readonly to?: number | undefined; readonly yes?: boolean | undefined },
 ): Promise<{ readonly before: Service; readonly warnings: readonly string[] }> {
   if (to !== undefined || yes === true) {
-    const response = await api.post<Pick<ServiceCreateResponse, "Warnings"> | undefined>(
-      `/skein/v1/services/${service.ID}/rollback`,
-      { query: { to: to?.toString(), exact: yes === true ? "true" : undefined } },
-    );
+    const response = await api.post(`/skein/v1/services/${service.ID}/rollback`, {
+      query: { to: to?.toString(), exact: yes === true ? "true" : undefined },
+    });
     return { before: service, warnings: (response?.Warnings ?? []).map(indentContinuationLines) };
   }
   return sendSpec(api, service, service.Spec, { query: { rollback: "previous" } });

@@ -15,7 +15,7 @@ export const runs = command({
   flags: { format: formatFlag("{{.Due}} {{.Outcome}}") },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
-    const response = await api.get<readonly JobRun[]>(`/skein/v1/services/${encodeURIComponent(name)}/runs`);
+    const response = await api.get(`/skein/v1/services/${encodeURIComponent(name)}/runs`);
     printList(terminal, buildRunListing(response), values);
     return 0;
   },

@@ -73,7 +73,7 @@ function hasRedirectedInput(): boolean {
 }
 
 async function create({ api }: Context, service: string, body: RunRequest): Promise<string> {
-  return (await api.post<{ ID: string }>(`/skein/v1/services/${encodeURIComponent(service)}/run`, { body })).ID;
+  return (await api.post(`/skein/v1/services/${encodeURIComponent(service)}/run`, { body })).ID;
 }
 
 async function cancel({ api, terminal }: Context, ids: readonly string[]): Promise<number> {

@@ -111,7 +111,8 @@ function planFile(
   if (bytes.length === 0) throw new UploadError("data file", "is an empty writable file");
   if (bytes.includes(0))
     throw new UploadError(assetPattern.test(file.path) ? "asset file" : "data file", "is a writable binary file");
-  const note = `${getDisplayPath(file, context)} is uploaded, and is read-only in the container: add :ro to confirm this`;
+  const note =
+    `${getDisplayPath(file, context)} is uploaded, and is read-only in the container: add :ro to confirm this` as const;
   return { ...upload, notes: [note] };
 }
 
