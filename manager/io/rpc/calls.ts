@@ -68,8 +68,7 @@ export async function callOnce<Request, Response>(
   }
 }
 
-/** Makes one unary call on a connection that stays open. Throws grpc-js's error unchanged. */
-export async function callWithClient<Request, Response>(
+async function callWithClient<Request, Response>(
   client: grpc.Client,
   method: Method<Request, Response>,
   request: Request,
