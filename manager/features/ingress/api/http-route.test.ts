@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { assertPresent } from "../../../../base/assert.ts";
 import { asId } from "../../../../base/id.ts";
 import type { SiteCertificate } from "../../../../model/http/certificate.ts";
 import type { ProxyHealth } from "../../../../model/http/node-status.ts";
@@ -109,6 +110,15 @@ describe("the route list", () => {
     expect(await getShopRoutes()).toMatchObject([{ ReadyBackends: 0, Problems }]);
   });
 
+  test("gives the output of a failing ready check as the cause of missing backends", async () => {
+    const task = assertPresent(endpoint.manager.view().task(asId("shop1")), "the task");
+    const ready = { isPassing: false, since: sample.at, output: "status 500" };
+    endpoint.manager.put("task", { ...task, status: { ...task.status, checks: { ready } } });
+    expect(await getShopRoutes()).toMatchObject([
+      { Problems: ["A task of shop_web fails its ready check: status 500"] },
+    ]);
+  });
+
   test("names the issuer of a certificate", async () => {
     putCertificate(60, { issued: { chain: ownCertificate, key: "", notBefore: sample.at, notAfter: ownExpiry } });
     endpoint.caller = viewer;
@@ -201,6 +211,16 @@ describe("proxy problems", () => {
         Problems: ["The proxy on w2 rejected the route for shop.test: bad hash", expect.any(String)],
       },
     ]);
+  });
+
+  test("reports a route whose requests fail, from the earliest report", async () => {
+    putCertificate(60);
+    const reason = "status 500, sent by the application";
+    putNode("n1", { failingRoutes: [{ id: "shop/", since: 20, reason }] });
+    putNode("n2", { failingRoutes: [{ id: "shop/", since: 10, reason }] });
+    const [title, cause] = ["Requests to shop.test are failing", expect.stringContaining(reason)];
+    expect(listProblems()).toMatchObject([{ level: "error", title, cause, since: 10 }]);
+    expect(await getShopRoutes()).toMatchObject([{ Status: "failing", Problems: [cause] }]);
   });
 
   test("reports a route as pending while any proxy loads its users", async () => {

@@ -23,10 +23,10 @@ import { formatHostnames } from "../../../../model/node/description.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { isUnconfirmed, selectBackends } from "../../../../model/task/backends.ts";
+import { failsReadyCheck } from "../../../../model/task/checks.ts";
 import { type ClosedPorts, describeClosedPorts } from "../../../../model/task/closed-ports.ts";
-import type { Task } from "../../../../model/task/task.ts";
+import { isRunning, type Task } from "../../../../model/task/task.ts";
 import { countRunning, findTaskProblems } from "../../../api/overview/task-problem.ts";
-import { findCheckProblems } from "../../checks/problems.ts";
 import { type CertificateState, getIssuerName, listRouteCertificates } from "./certificates.ts";
 import { checkCertificate, checkProxies, checkRejections, checkRequests } from "./problems.ts";
 import { ProxyReports } from "./proxies.ts";
@@ -150,11 +150,12 @@ function describeMissingTasks(view: View, service: Service, now: Instant): reado
   const { Name: name, Mode } = service.spec;
   if (isStopped(service.spec)) return [`${name} is stopped`];
   if (Mode.Replicated?.Replicas === 0) return [`${name} is scaled to 0 replicas`];
-  const problems = [
-    ...findTaskProblems(view, getServingService(service), now, []),
-    ...findCheckProblems(view, service, now),
+  const problems = findTaskProblems(view, getServingService(service), now, []);
+  const unready = [...view.tasksOfService(service.id)].find((task) => isRunning(task) && failsReadyCheck(task));
+  return [
+    ...problems.map(({ title, cause }) => `${title}: ${cause}`),
+    ...(unready ? [`A task of ${name} fails its ready check: ${unready.status.checks?.ready?.output}`] : []),
   ];
-  return problems.map(({ title, cause }) => `${title}: ${cause}`);
 }
 
 function describeUnconfirmedBackends(service: Service, tasks: readonly Task[]): readonly string[] {
