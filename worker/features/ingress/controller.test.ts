@@ -34,6 +34,7 @@ function createController({ isRunning = false } = {}) {
     failure: "",
     isRoutingCurrent: true,
     renewals: 0,
+    counters: { requests: 0, responses4xx: 0, responses5xx: 0, latencyMs: 0 },
     busy: new Set<string>(),
     loadingRoutes: [] as string[],
     onApply: (_isSuperseded?: () => boolean): void => undefined,
@@ -63,7 +64,7 @@ function createController({ isRunning = false } = {}) {
     listBusyAddresses: async () => fake.busy,
     getOutdatedVersion: () => undefined,
     listLoadingRoutes: () => fake.loadingRoutes,
-    getStatistics: async () => new Map(),
+    getStatistics: async () => new Map(fake.counters.requests === 0 ? [] : [["web/", { ...fake.counters }]]),
     getAccessLog: async () =>
       ["web/", "web/", "web/api", "web2/"].map((routeId, time) => ({
         routeId,
@@ -115,6 +116,22 @@ test("renews the proxy's lease only while the node follows a leader and the prox
   Object.assign(fake, { isRoutingCurrent: true, failure: "no space left on device" });
   await update(createRoutes(["10.0.1.3"]));
   expect(await countRenewals()).toBe(0);
+});
+
+test("reports a route whose requests fail once, and withdraws the report when they succeed", async () => {
+  const { fake, update } = createController();
+  const serve = async (seconds: number, errors: number): Promise<void> => {
+    for (let second = 0; second < seconds; second += 1) {
+      fake.counters.requests += 5;
+      fake.counters.responses5xx += errors;
+      await vi.advanceTimersByTimeAsync(1_000);
+    }
+  };
+  await update(createRoutes(["10.0.1.2"], { "skein.http.tls": "off" }));
+  await serve(120, 5);
+  expect(fake.health).toMatchObject([{ failingRoutes: [{ id: "web/" }] }]);
+  await serve(15, 0);
+  expect(fake.health.slice(1)).toEqual([{}]);
 });
 
 test("does not load a proxy or set a timer when there are no routes", async () => {
