@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { type Duplex, pipeline } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
+import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { times } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { ApiResponse } from "../call.ts";
@@ -73,9 +74,9 @@ async function proxy(proxyRequest: ProxyRequest, response: ServerResponse): Prom
       hasResponse = true;
       response.writeHead(reply.statusCode ?? 500, reply.statusMessage, buildResponseHeaders(reply));
       response.flushHeaders();
-      // The engine sends an archive in small chunks, which the iterator joins. Clients of other streams rely on the chunks.
-      const source = reply.headers["content-type"] === "application/x-tar" ? reply.iterator() : reply;
-      pipeline(source, response, () => resolve()); // If the engine's stream fails, `pipeline` destroys the response and the client sees it truncated.
+      // The HTTP parser copies the body. Unless the copies are counted too, only full garbage collections free them.
+      reply.on("data", (chunk: Buffer) => countStreamedBytes(chunk.length));
+      pipeline(reply, response, () => resolve()); // If the engine's stream fails, `pipeline` destroys the response and the client sees it truncated.
     });
     request.pipe(engineRequest);
   });

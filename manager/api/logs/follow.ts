@@ -1,6 +1,7 @@
 import type { Clock } from "../../../base/clock.ts";
 import { type ErrorCode, SkeinError } from "../../../base/error.ts";
 import { asId, type TaskId } from "../../../base/id.ts";
+import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { getField } from "../../../base/json.ts";
 import { advancePosition, type LogPosition } from "../../../base/log-position.ts";
@@ -67,6 +68,7 @@ async function* readRecords({ response: { body }, close }: Connection): AsyncGen
     for await (const lines of chunkByLines(body)) {
       // Pause the heartbeat timeout while waiting for a slow client.
       clearTimeout(timer);
+      countStreamedBytes(4 * lines.length); // The records are copied about four times on their way to the client.
       yield decodeRecords(lines);
       timer = setTimeout(close, heartbeatTimeoutMs);
     }
