@@ -173,9 +173,9 @@ async function readPlan(host: string): Promise<RollbackPlan> {
 const listNetworks = (host: string): Promise<string> => docker(host, "network", "ls", "--format", "{{.Name}}");
 
 /** Sends a request through m1 to the engine of w1. */
-async function listProcessesOnWorker(): Promise<Output> {
+async function inspectContainerOnWorker(): Promise<Output> {
   const container = (await runningContainers("counter_agent")).find(({ host }) => host === "w1");
-  return await dockerTry("m1", "top", container?.id ?? "");
+  return await dockerTry("m1", "container", "inspect", container?.id ?? "");
 }
 
 test("keeps the previous version in the lead while only one manager is upgraded, even if the leader dies", async () => {
@@ -206,7 +206,7 @@ test("migrates when the old leader dies with two managers upgraded, and keeps th
       await killLeader("m3", "m1");
       await docker("m1", "network", "create", "--driver", "overlay", "lost");
       await expectClosed(["m1", "m2"]);
-      expect((await listProcessesOnWorker()).stderr).toMatch(/w1 runs Skein 0\.4.*upgrade w1 first/);
+      expect((await inspectContainerOnWorker()).stderr).toMatch(/w1 runs Skein 0\.4.*upgrade w1 first/);
     },
     async () => {
       await start("m3", previous);
@@ -231,7 +231,7 @@ test("upgrades the other nodes without restarting a container, changing an addre
     ),
   );
   await waitUntilServing(3);
-  expect(await listProcessesOnWorker()).toMatchObject({ code: 0 });
+  expect(await inspectContainerOnWorker()).toMatchObject({ code: 0 });
 });
 
 test("runs new tasks alongside tasks that the older version started, and passes `skein doctor`", async () => {
