@@ -2,16 +2,20 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
 import { checkUpgrade } from "../../../daemon/upgrade-check.ts";
+import { createEngine } from "../../../manager/api/engine/engine.ts";
 import { versionLabel } from "../../../model/node/node.ts";
 import type { Identity } from "../../../node/state/identity.ts";
-import { TestCluster, type TestNode } from "../harness/cluster.ts";
+import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 
 /* test/e2e/upgrade/old-versions.long.ts repeats these cases with the real older builds. */
 
-const cluster = new TestCluster((name, description) =>
-  name === "old" ? { ...description, engineLabels: { [versionLabel]: "0.3.0" } } : description,
-);
+const versions: Readonly<Record<string, string>> = { old: "0.3.0", previous: "0.4.0" };
+const cluster = new TestCluster((name, description) => {
+  const version = versions[name];
+  return version === undefined ? description : { ...description, engineLabels: { [versionLabel]: version } };
+});
 let manager: TestNode;
 let identity: Identity;
 
@@ -44,6 +48,18 @@ test("rejects the join of a node with version 0.3, and does not list that node",
   const { body } = await (await cluster.start("old")).request("POST", "/swarm/join", join);
   expect(body.message).toMatch(/the joining node runs Skein 0.3.0, .* to 0.4 first/);
   expect((await manager.request("GET", "/nodes")).body).toHaveLength(1);
+});
+
+test("asks for an upgrade instead of connecting to the engine of a node with the previous version", async () => {
+  const { JoinTokens } = (await manager.request("GET", "/swarm")).body;
+  const worker = await cluster.start("previous");
+  await worker.request("POST", "/swarm/join", { RemoteAddrs: [manager.address], JoinToken: JoinTokens.Worker });
+  const nodeId = assertPresent(worker.node.state().nodeId, "the node ID");
+  await until("the node's description", async () => manager.node.appliedRows()?.node(nodeId)?.description);
+  const engine = createEngine(() => manager.node.connectToEngine(nodeId));
+  await expect(engine.getApiMinor()).rejects.toThrow(
+    /runs Skein 0\.4.*access to its containers.*skein machine upgrade/,
+  );
 });
 
 test("fails the first start after an upgrade, and every retry, while an older manager responds", async () => {
