@@ -73,7 +73,7 @@ async function tryUpdateLabels(
   spec: SecretOrConfigSpec,
 ): Promise<boolean> {
   try {
-    const query = { version: String(Version.Index) };
+    const query = { version: String(Version.Index), compare: "true" };
     await api.post(`/${kind}s/${ID}/update`, { query, body: toVersionSpec(spec, Spec.Name) });
     return true;
   } catch (error) {

@@ -39,6 +39,8 @@ export function createSecretOrConfig(
   return { id, warnings: [] };
 }
 
+export const changedContentError = "only updates to Labels are allowed";
+
 export function updateSecretOrConfig(
   draft: Draft,
   kind: SecretOrConfigKind,
@@ -48,7 +50,7 @@ export function updateSecretOrConfig(
   if (!isSameStackObject(row.spec, command.spec)) requireCurrentVersion(draft, kind, row, command.version);
   const { Data = row.spec.Data, Templating = row.spec.Templating, ...requested } = command.spec;
   if (requested.Name !== row.spec.Name || !isSameContent(row.spec, { ...requested, Data, Templating }))
-    throw invalid("only updates to Labels are allowed");
+    throw invalid(changedContentError);
   relabel(draft, kind, row, requested.Labels);
   return done;
 }

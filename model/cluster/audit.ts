@@ -21,6 +21,8 @@ export interface AuditedChange {
   readonly asked: string;
   /** A summary such as "image web:1 → web:2, env TOKEN". Never includes environment variable values or secret data. */
   readonly details: string;
+  /** The stack of the changed object. Absent if the object belongs to no stack. */
+  readonly stack?: string;
   /** The ids of the changed objects. Events for these objects include the caller's name. */
   readonly objects: readonly string[];
   /**

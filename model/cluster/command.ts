@@ -158,6 +158,8 @@ export type CoreCommand =
       readonly id: SecretId;
       readonly version: number;
       readonly spec: SecretOrConfigSpec;
+      /** Set if the client sends the content to find out whether it has changed. */
+      readonly isComparison?: boolean;
     }
   | { readonly kind: "removeSecret"; readonly id: SecretId }
   | { readonly kind: "createConfig"; readonly spec: SecretOrConfigSpec }
@@ -166,6 +168,7 @@ export type CoreCommand =
       readonly id: ConfigId;
       readonly version: number;
       readonly spec: SecretOrConfigSpec;
+      readonly isComparison?: boolean;
     }
   | { readonly kind: "removeConfig"; readonly id: ConfigId }
   /** Issued by the leader when a node replies with its list of volumes. */

@@ -10,6 +10,7 @@ import { done } from "../check.ts";
 import type { AuditRule, RowChange } from "../commands/definition.ts";
 import type { Context } from "../context.ts";
 import { describeCommand } from "./describe.ts";
+import { findAuditedStack, findRequestedStack } from "./stack.ts";
 
 /**
  * Records a change in the audit log. The record is written in the same transaction as the change, so that a Raft entry
@@ -80,7 +81,7 @@ export function recordRejection(
   { now }: Pick<Context, "now">,
 ): CommandResult {
   const { refused: rejected, reason } = command;
-  if (command.by === undefined || rule === undefined) return done;
+  if (command.by === undefined || rule === undefined || rule.isExpected?.(rejected, reason) === true) return done;
   const author = getAuthor(command);
   const description = describeForAudit(draft, rejected, rule, {
     before: getTargetRow(draft, rejected, rule),
@@ -92,12 +93,17 @@ export function recordRejection(
 
 /** Records requests that were denied before they became commands. */
 export function recordDeniedRequests(draft: Draft, requests: readonly DeniedRequest[], now: Instant): CommandResult {
-  for (const request of requests) countRejection(draft, { ...request, details: "" }, now);
+  for (const request of requests)
+    countRejection(draft, { ...request, details: "", ...toStackField(findRequestedStack(draft, request.asked)) }, now);
   trimRejections(draft, [...draft.auditBatches()].filter(isRejection));
   return done;
 }
 
-function countRejection(draft: Draft, rejection: DeniedRequest & Pick<AuditedChange, "details">, now: Instant): void {
+function countRejection(
+  draft: Draft,
+  rejection: DeniedRequest & Pick<AuditedChange, "details" | "stack">,
+  now: Instant,
+): void {
   const { reason, count, ...description } = rejection;
   const id = `${description.by}: ${description.asked}: ${truncate(reason)}`;
   const existing = draft.get("audit", id);
@@ -124,11 +130,16 @@ function describeForAudit(
   command: Command,
   rule: AuditRule<Command>,
   rowChange: RowChange,
-): Pick<AuditedChange, "asked" | "details"> {
+): Pick<AuditedChange, "asked" | "details" | "stack"> {
   return {
     asked: truncate(describeCommand(command, rule, rowChange)),
     details: truncate(rule.getDetails?.(command, rowChange, draft).join(", ") ?? ""),
+    ...toStackField(findAuditedStack(draft, command, rule, rowChange.after ?? rowChange.before)),
   };
+}
+
+function toStackField(stack: string): Pick<AuditedChange, "stack"> {
+  return stack === "" ? {} : { stack: truncate(stack) };
 }
 
 /** Returns the command's target object. */

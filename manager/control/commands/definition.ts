@@ -55,6 +55,8 @@ export interface AuditRule<Input, Table extends TableName = TableName> {
   readonly getSubject?: (command: Input, row: Rows[Table] | undefined) => string;
   /** Returns a short summary of each change, such as "image web:1 → web:2". */
   readonly getDetails?: (command: Input, change: RowChange<Table>, view: View) => readonly string[];
+  /** Whether a rejection is the answer to a question of the client, and is therefore not recorded. */
+  readonly isExpected?: (command: Input, reason: string) => boolean;
   /** Records the command even though it changes nothing. */
   readonly isReadOnly?: true;
 }

@@ -15,7 +15,12 @@ import { parseObjectVersion } from "../../api/http/query.ts";
 import { findConfig, findSecret } from "../../api/rows.ts";
 import { notFoundError } from "../../authz/rbac/errors.ts";
 import { requireOwnLabels, requireOwnStack } from "../../authz/rbac/own-names.ts";
-import { createSecretOrConfig, removeSecretOrConfig, updateSecretOrConfig } from "../secret-config.ts";
+import {
+  changedContentError,
+  createSecretOrConfig,
+  removeSecretOrConfig,
+  updateSecretOrConfig,
+} from "../secret-config.ts";
 import type { CommandDefinition, CoreCommandTable } from "./definition.ts";
 
 export const secretAndConfigCommands = {
@@ -49,7 +54,12 @@ function defineCreate(table: SecretTable): CommandDefinition<Command & { kind: "
 function defineUpdate<Id extends SecretId | ConfigId>(
   table: SecretTable,
   find: Finder<Id>,
-): CommandDefinition<{ readonly id: Id; readonly version: number; readonly spec: SecretOrConfigSpec }> {
+): CommandDefinition<{
+  readonly id: Id;
+  readonly version: number;
+  readonly spec: SecretOrConfigSpec;
+  readonly isComparison?: boolean;
+}> {
   return {
     routes: [
       {
@@ -60,6 +70,7 @@ function defineUpdate<Id extends SecretId | ConfigId>(
           version: parseObjectVersion(call.query, table),
           spec: parseSecretOrConfigSpec(readJson(call)),
           id: find(rows.view(), getIdParameter(call)).id,
+          ...(call.query.get("compare") === "true" && { isComparison: true }),
         }),
         respond: respondOk,
       },
@@ -68,7 +79,11 @@ function defineUpdate<Id extends SecretId | ConfigId>(
       requireOwn(caller, visible, table, id);
       requireOwnLabels(caller, table, spec);
     },
-    audit: { table, action: `${table} update` },
+    audit: {
+      table,
+      action: `${table} update`,
+      isExpected: ({ isComparison }, reason) => isComparison === true && reason === changedContentError,
+    },
     apply: (draft, command) => updateSecretOrConfig(draft, table, command),
   };
 }

@@ -6,9 +6,7 @@ import { convertAuditEntry, convertEvent } from "../components/activity/entries.
 import { LoadingOrError } from "../components/common.tsx";
 import { Tabs } from "../components/tabs.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
-import { getStackNames } from "../data/derive.ts";
 import { type SwarmEvent, useEvents } from "../data/events.ts";
-import { useCluster } from "../data/live.ts";
 import { usePermission } from "../data/permission.ts";
 import { usePolling } from "../data/use-polling.ts";
 
@@ -40,7 +38,6 @@ export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
 
 /** The API returns the whole audit log, whose size is limited, so the filters apply to every stored entry. */
 function AuditLog({ events }: { readonly events: readonly SwarmEvent[] }): ReactNode {
-  const stacks = getStackNames(useCluster());
   // Refetch the audit log after each event that a user caused. Also poll, because rejected requests emit no event.
   const version = String(events.find(({ Actor }) => "by" in Actor.Attributes)?.timeNano);
   const { data, error } = usePolling<readonly AuditedChange[]>("/skein/v1/audit", version);
@@ -50,11 +47,5 @@ function AuditLog({ events }: { readonly events: readonly SwarmEvent[] }): React
       An entry appears here when a user changes the cluster through the dashboard, the CLI or the API.
     </EmptyState>
   );
-  return (
-    <ActivityList
-      entries={data.map((change, index) => convertAuditEntry(change, index, stacks))}
-      isAudit
-      empty={empty}
-    />
-  );
+  return <ActivityList entries={data.map(convertAuditEntry)} isAudit empty={empty} />;
 }

@@ -132,10 +132,15 @@ describe("the audit log", () => {
   beforeEach(() => {
     const now = cluster.endpoint.manager.now();
     const changes: readonly (Pick<AuditedChange, "by" | "asked"> & Partial<AuditedChange>)[] = [
-      { by: "alice", asked: "service update shop_web", details: `image ${hostile}` },
+      { by: "alice", asked: "service update shop_web", stack: "shop", details: `image ${hostile}` },
       { by: "alice", asked: "secret create bank_key" },
-      { by: "bob", asked: "secret rm shop_key", refused: { reason: "the secret is in use", count: 2 } },
-      { by: "bob", asked: "DELETE /services/shop_db", refused: { reason: "permission denied", count: 1 } },
+      { by: "bob", asked: "secret rm shop_key", stack: "shop", refused: { reason: "the secret is in use", count: 2 } },
+      {
+        by: "bob",
+        asked: "DELETE /services/shop_db",
+        stack: "shop",
+        refused: { reason: "permission denied", count: 1 },
+      },
       ...Array.from({ length: 996 }, (_, index) => ({ by: "ci", asked: `service restart app${index % 5}` })),
     ];
     for (const [index, change] of changes.entries()) {

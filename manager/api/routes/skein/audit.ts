@@ -25,7 +25,7 @@ async function getAudit(manager: ReadBackend, { query }: Call): Promise<ApiRespo
 
 function convertChange(
   { meta }: AuditBatch,
-  { by, from, asked: requested, details, refused }: AuditedChange,
+  { by, from, asked: requested, details, stack, refused }: AuditedChange,
 ): answer.AuditedChange {
   return {
     Time: formatRfc3339(meta.updatedAt),
@@ -33,6 +33,7 @@ function convertChange(
     ...(from !== undefined && { From: from }),
     Asked: requested,
     Details: details,
+    ...(stack !== undefined && { Stack: stack }),
     ...(refused !== undefined && { Error: refused.reason, Count: refused.count, First: formatRfc3339(meta.createdAt) }),
   };
 }

@@ -2,6 +2,7 @@ import { SearchX } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { compare } from "../../data/derive.ts";
+import { toSentence } from "../../data/error-text.ts";
 import { type Cluster, useClusterSelector } from "../../data/live.ts";
 import { findObject } from "../../data/lookup.ts";
 import { getNodePath, getResourcePath, getServicePath } from "../../data/navigation.ts";
@@ -15,8 +16,8 @@ import { EmptyState } from "../ui/layout.tsx";
 import { type ActivityEntry, type ActivityFilters, activityFilterNames, filterEntries } from "./entries.ts";
 import "./activity.css";
 
-const eventColumns = { Age: "6rem", User: "1.2fr", Event: "3fr", Details: "4fr" };
-const auditColumns = { Age: "6rem", User: "1.2fr", Change: "3fr", Details: "4fr", Result: "7.5rem" };
+const eventColumns = { Age: "6rem", User: "2.5fr", Event: "3fr", Details: "4fr" };
+const auditColumns = { Age: "6rem", User: "2.5fr", Change: "3fr", Details: "4fr", Result: "8.5rem" };
 
 interface ActivityListProps {
   readonly entries: readonly ActivityEntry[];
@@ -116,17 +117,28 @@ function Row({ entry, isAudit }: { readonly entry: ActivityEntry; readonly isAud
       <td className="soft">
         <RelativeTime at={at} />
       </td>
-      <td title={from}>{user || <span className="soft">automatic</span>}</td>
+      <td title={from}>{user === "" ? <span className="soft">automatic</span> : <UserName name={user} />}</td>
       <td className="said">
         {action} {href === undefined ? <b>{object}</b> : <Link href={href}>{object}</Link>}
       </td>
       <td className="said">
         <div className="soft">{details}</div>
-        {error !== "" && <span className="failure">{error}</span>}
+        {error !== "" && <span className="failure">{toSentence(error)}</span>}
         {count > 1 && <span className="soft"> ({count} times)</span>}
       </td>
       {isAudit && <td>{error === "" ? <Badge tone="good">succeeded</Badge> : <Badge tone="bad">rejected</Badge>}</td>}
     </tr>
+  );
+}
+
+/** The name of a session is GRANT:USER, which is too long for one line. */
+function UserName({ name }: { readonly name: string }): ReactNode {
+  const [, grant, user] = /^([^\s:]+):(.+)$/.exec(name) ?? [];
+  if (user === undefined) return name;
+  return (
+    <>
+      {user} <small className="soft activity-grant">as {grant}</small>
+    </>
   );
 }
 

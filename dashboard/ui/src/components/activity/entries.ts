@@ -27,10 +27,8 @@ export interface ActivityEntry {
 export const activityFilterNames = ["q", "user", "action", "stack", "object", "outcome", "since", "until"] as const;
 export type ActivityFilters = Readonly<Record<(typeof activityFilterNames)[number], string>>;
 
-/** Converts an audit log entry for display. `stacks` contains the names of the existing stacks. */
-export function convertAuditEntry(change: AuditedChange, index: number, stacks: readonly string[]): ActivityEntry {
+export function convertAuditEntry(change: AuditedChange, index: number): ActivityEntry {
   const { kind, action, object } = parseOperation(change.Asked);
-  const namedStack = kind === "image" ? /^stack ([^,]+),/.exec(change.Details)?.[1] : undefined;
   return {
     key: `${change.Time} ${index}`,
     at: Date.parse(change.Time),
@@ -39,14 +37,12 @@ export function convertAuditEntry(change: AuditedChange, index: number, stacks: 
     kind,
     action,
     object,
-    stack: namedStack ?? (kindsOutsideStacks.includes(kind) ? "" : guessStack(object, stacks)),
+    stack: change.Stack ?? "",
     details: shortenDigests(change.Details),
     error: change.Error ?? "",
     count: change.Count ?? 1,
   };
 }
-
-const kindsOutsideStacks: readonly string[] = ["node", "swarm", "access", "alert", "image"];
 
 /**
  * Parses an operation such as "service update shop_web". A request that was denied before it was converted to a command
@@ -59,16 +55,6 @@ function parseOperation(text: string): Pick<ActivityEntry, "kind" | "action" | "
   const verbs = words.filter((word, index) => index < verbCount || word.startsWith("--"));
   const object = words.filter((word, index) => index >= verbCount && !word.startsWith("--")).join(" ");
   return { kind, action: [kind, ...verbs].join(" "), object };
-}
-
-/**
- * The audit log stores no labels, so the stack is derived from the prefix of the object's name. The stack may have been
- * removed, in which case the prefix ends at the first underscore.
- */
-function guessStack(object: string, stacks: readonly string[]): string {
-  const name = object.split("/").find((part) => part.includes("_")) ?? "";
-  const [longest] = stacks.filter((stack) => name.startsWith(`${stack}_`)).sort((a, b) => b.length - a.length);
-  return longest ?? name.slice(0, Math.max(0, name.indexOf("_")));
 }
 
 const attributeTitles: Readonly<Record<string, string>> = { updatestate: "update state" };
