@@ -1,9 +1,9 @@
-/** Formats a time span as "3 min", "2 h" or "5 days". */
+/** Formats a time span as "3 min", "2 h" or "5 days". A negative span is the time that is left. */
 export function formatTimeSpan(ms: number): string {
   const seconds = Math.abs(ms) / 1_000;
   if (seconds < 60) return `${Math.floor(seconds)} s`;
   if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`;
-  if (seconds < 172_800) return `${Math.floor(seconds / 3_600)} h`;
+  if (seconds < 172_800) return `${(ms < 0 ? Math.round : Math.floor)(seconds / 3_600)} h`;
   // Round to hours first, as the CLI does, so that a period of three days that has just begun is not shown as two.
   return `${Math.floor(Math.round(seconds / 3_600) / 24)} days`;
 }

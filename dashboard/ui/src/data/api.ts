@@ -92,12 +92,21 @@ async function send(path: string, { method = "GET", body, headers, signal }: Req
   };
   const response = await fetch(`/api${path}`, {
     method,
-    headers: { ...headers, ...getAuthHeaders(), ...(body !== undefined && { "content-type": "application/json" }) },
+    headers: { ...getAuthHeaders(), ...headers, ...(body !== undefined && { "content-type": "application/json" }) },
     body: body === undefined ? null : JSON.stringify(body),
     signal: signal ?? null,
   }).catch(throwUnreachable);
   if (response.ok) return await response.text().catch(throwUnreachable);
   throw await toResponseError(response);
+}
+
+/** Downloads a response of any size, which the browser keeps on disk if necessary. Throws if it is incomplete. */
+export async function fetchFile(path: string, signal: AbortSignal): Promise<Blob> {
+  const response = await fetch(`/api${path}`, { headers: getAuthHeaders(), signal });
+  if (!response.ok) throw await toResponseError(response);
+  return await response.blob().catch((cause: unknown) => {
+    throw new Error("the download was interrupted, so no file was saved", { cause });
+  });
 }
 
 export async function toResponseError(response: Response): Promise<Error> {

@@ -32,10 +32,12 @@ const controlsByCommand: readonly (readonly [string, string])[] = [
   ["backup verify", "“Verify”"],
   ["backup target add", "“Add target”"],
   ["backup target update --allow-local", "“Allow the nodes' own disks”"],
+  ["backup target update --create-repository", "“Lost repository to create again” in the target's settings"],
   ["backup target update", "the target's settings"],
   ["node update --availability active", "“Activate”"],
   ["node ls", "the Nodes page"],
   ["swarm resume", "“Resume” on the Backups page"],
+  ["backup export", "“Download”"],
   ["access revoke", "“Revoke”"],
   ["access grant --privileged", "a grant with “Privileged”"],
   ["image rm", "“Remove” on the Images page"],
@@ -88,7 +90,7 @@ export function describeError(error: unknown): string {
 export function toSentence(message: string): string {
   const text = replaceCliAdvice(message.replaceAll(/Error response from daemon: |rpc error: code = \w+ desc = /g, ""));
   // A name such as shop_db or compose.yml keeps its case.
-  const sentence = text.trim().replace(/^[a-z](?=[a-z']*[ ,])/, (letter) => letter.toUpperCase());
+  const sentence = text.trim().replace(/^[a-z](?=[a-z']*(?:-in)?[ ,])/, (letter) => letter.toUpperCase());
   return sentence === "" || /[.!?…]$|\n/.test(sentence) ? sentence : `${sentence}.`;
 }
 
@@ -107,6 +109,8 @@ function replaceCliAdvice(message: string): string {
       words === "add" ? "select “Force the removal”" : `${words} “Force the removal”`,
     )
     .replace(/\badd --force$/, "select “Force the removal”")
+    .replace(/\bpass --compose-project ([\w-]+)/g, "enter $1 under “Compose project”")
+    .replace(/(\b(?:Acme|Dns|Proxy)\w+) \(--[a-z-]+\)/g, "$1")
     .replace(flagAdvice, (match, word: string, flag: string) => {
       const field = fieldsByFlag.get(flag);
       return field === undefined ? match : `${word === "add" || word === "pass" ? "use" : word} “${field}”`;

@@ -8,15 +8,25 @@ import { loginPath } from "../../../../client/authorization.ts";
 const storageKey = "session";
 const signOutTimeoutMs = 15_000;
 
+/** A token that is no valid header value would make every request throw. */
+export function isWellFormedToken(token: string): boolean {
+  return /^[!-~]+$/.test(token);
+}
+
+function readToken(): string | null {
+  const token = localStorage.getItem(storageKey);
+  return token !== null && isWellFormedToken(token) ? token : null;
+}
+
 /** Returns the Authorization header, or no headers for users who authenticate with a certificate. */
 export function getAuthHeaders(): Record<string, string> {
-  const session = localStorage.getItem(storageKey);
+  const session = readToken();
   return session === null ? {} : { authorization: `Bearer ${session}` };
 }
 
 /** Returns the token as a WebSocket subprotocol, because WebSockets cannot set other headers. */
 export function getWebSocketProtocols(): string[] {
-  const session = localStorage.getItem(storageKey);
+  const session = readToken();
   return session === null ? ["skein"] : ["skein", `bearer.${session}`];
 }
 

@@ -24,13 +24,23 @@ export interface SignInFailure {
   readonly Grants?: readonly string[];
 }
 
+export interface SignInChoice {
+  readonly grant?: string;
+  /** Makes the provider ask for the account, instead of reusing its own session. */
+  readonly switchesAccount?: boolean;
+}
+
 /** Navigates to the provider. */
-export async function startSingleSignOn(grant?: string): Promise<void> {
+export async function startSingleSignOn({ grant, switchesAccount = false }: SignInChoice): Promise<void> {
   const endpoint = await callApi<AuthorizationEndpoint>(`${loginPath}/authorization`);
   const { url, checks } = await createAuthorizationRequest(endpoint.URL, `${location.origin}${callbackPath}`);
   const pending: PendingSignIn = { checks, returnTo: location.href, grant };
   sessionStorage.setItem(storageKey, JSON.stringify(pending));
-  location.assign(url);
+  const target = new URL(url);
+  // Google has no value "login", and many other providers ignore or reject "select_account".
+  if (switchesAccount)
+    target.searchParams.set("prompt", target.host === "accounts.google.com" ? "select_account" : "login");
+  location.assign(target);
 }
 
 /** Handles the provider's redirect. On success, loads the page that the user had requested, and returns undefined. */

@@ -8,6 +8,8 @@ export interface FetchState<Data> {
   readonly error: string;
   /** Whether the object does not exist, or belongs to a stack that the user may not see. */
   readonly isNotFound?: boolean;
+  /** Whether `data` is from before the last change of the version. */
+  readonly isRefreshing?: boolean;
 }
 
 interface CompletedFetch<Data> extends FetchState<Data> {
@@ -51,5 +53,7 @@ export function useFetch<Data>(path: string, version: unknown = ""): FetchState<
         }),
     );
   }, [path, version, done]);
-  return done.path === path ? done : { data: undefined, error: "" };
+  return done.path === path
+    ? { ...done, isRefreshing: !Object.is(done.version, version) }
+    : { data: undefined, error: "" };
 }

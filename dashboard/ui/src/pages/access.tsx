@@ -5,15 +5,16 @@ import { formatClaims } from "../../../../model/cluster/oidc.ts";
 import { Action } from "../components/action.tsx";
 import { Badge, CopyButton, DetailList, LoadingOrError, RelativeTime } from "../components/common.tsx";
 import { quoteShellArgument } from "../components/format.ts";
-import { GrantTokenDialog, type NewToken } from "../components/grant-token.tsx";
+import { accessPath, GrantDialog, type NewToken } from "../components/grant-dialog.tsx";
+import { Callout } from "../components/resource/callout.tsx";
 import { Table } from "../components/table.tsx";
 import { Card, EmptyState, PageHeader } from "../components/ui/layout.tsx";
-import { callApi } from "../data/api.ts";
+import { toSentence } from "../data/error-text.ts";
 import { useEvents } from "../data/events.ts";
-import { useRole } from "../data/navigation.ts";
+import { sendChange, useRefreshingFetch } from "../data/refresh.ts";
 import { useFetch } from "../data/use-fetch.ts";
 
-const columns = { Name: "2fr", Permissions: "3fr", Credential: "3fr", Expires: "15rem" };
+const columns = { Name: "4fr", Permissions: "3fr", Credential: "3fr", Expires: "15rem" };
 
 const roleDescriptions = {
   view: "Can read services, nodes, logs and metrics, but not secrets, configs or environment values.",
@@ -23,31 +24,14 @@ const roleDescriptions = {
 
 /** Shows the user's own permissions. Admins also see all grants and sessions. */
 export function AccessPage(): ReactNode {
-  const { data: currentUser } = useFetch<Whoami>("/skein/v1/access/whoami");
-  const [granted, setGranted] = useState<NewToken>();
-  const [isGranting, setGranting] = useState(false);
-  const isAdmin = useRole("admin");
-  const grantButton = (
-    <button type="button" className="primary" onClick={() => setGranting(true)}>
-      <Plus /> Grant access
-    </button>
-  );
+  const { data: user, error } = useFetch<Whoami>(`${accessPath}/whoami`);
   return (
     <>
-      <PageHeader title="Access" description={currentUser !== undefined && <CurrentUser user={currentUser} />}>
-        {isAdmin && grantButton}
-      </PageHeader>
-      {isGranting && <GrantTokenDialog onGranted={setGranted} onClose={() => setGranting(false)} />}
-      {granted !== undefined && (
-        <div className="fine" role="status">
-          Copy the token for <b>{granted.name}</b> now. It will not be shown again. {granted.warnings.join(" ")}
-          <span className="command">
-            <code>{granted.token}</code>
-            <CopyButton text={granted.token} />
-          </span>
-        </div>
+      {user === undefined && <LoadingOrError error={error} />}
+      {user?.Role === "admin" && <Grants user={user} />}
+      {user !== undefined && user.Role !== "admin" && (
+        <PageHeader title="Access" description={<CurrentUser user={user} />} />
       )}
-      {isAdmin && <Grants granted={granted} grantButton={grantButton} />}
       <Card title="Roles" className="roles">
         <DetailList details={roleDescriptions} />
       </Card>
@@ -69,25 +53,68 @@ function CurrentUser({ user }: { readonly user: Whoami }): ReactNode {
   );
 }
 
-function Grants({
-  granted,
-  grantButton,
-}: {
-  readonly granted: NewToken | undefined;
-  readonly grantButton: ReactNode;
-}): ReactNode {
-  const [revoked, setRevoked] = useState("");
+function Grants({ user }: { readonly user: Whoami }): ReactNode {
+  const [granted, setGranted] = useState<NewToken>();
+  const [isGranting, setGranting] = useState(false);
   const latest = useEvents().find(({ Type }) => Type === "grant");
-  const version = `${latest?.timeNano} ${granted?.token} ${revoked}`;
-  const { data, error } = useFetch<readonly Grant[]>("/skein/v1/access", version);
-  const { data: sessions = [] } = useFetch<readonly Grant[]>("/skein/v1/access?sessions=1", version);
-  if (data === undefined) return <LoadingOrError error={error} />;
-  const renderRow = (grant: Grant): ReactNode => (
-    <tr key={grant.ID}>
-      <th scope="row">{grant.Name}</th>
+  const version = `${latest?.timeNano} ${granted?.token}`;
+  const grants = useRefreshingFetch<readonly Grant[]>(accessPath, { version });
+  const sessions = useRefreshingFetch<readonly Grant[]>(`${accessPath}?sessions=1`, { version });
+  const isListed = grants.data?.some(({ Name }) => Name === granted?.name) === true;
+  // Drop the token once its grant was revoked.
+  if (granted !== undefined && !isListed && !grants.isRefreshing && grants.error === "") setGranted(undefined);
+  const grantButton = (
+    <button type="button" className="primary" onClick={() => setGranting(true)}>
+      <Plus /> Grant access
+    </button>
+  );
+  const empty = (
+    <EmptyState icon={Users} title="No access grants yet" action={grantButton}>
+      Create a token to let a teammate or a CI pipeline use the dashboard, the CLI and the API remotely.
+    </EmptyState>
+  );
+  return (
+    <>
+      <PageHeader title="Access" description={<CurrentUser user={user} />}>
+        {grants.data !== undefined && grantButton}
+      </PageHeader>
+      {isGranting && grants.data !== undefined && (
+        <GrantDialog user={user} grants={grants.data} onToken={setGranted} onClose={() => setGranting(false)} />
+      )}
+      {granted !== undefined && (
+        <div className="fine" role="status">
+          Copy the token for <b>{granted.name}</b> now. It will not be shown again.{" "}
+          {granted.warnings.map(toSentence).join(" ")}
+          <span className="command">
+            <code>{granted.token}</code>
+            <CopyButton text={granted.token} />
+          </span>
+        </div>
+      )}
+      {grants.data === undefined || sessions.data === undefined ? (
+        <LoadingOrError error={grants.error || sessions.error} />
+      ) : (
+        <Table
+          columns={columns}
+          rows={[...grants.data, ...sessions.data]}
+          renderRow={(grant) => <GrantRow key={grant.ID} grant={grant} user={user} />}
+          empty={empty}
+        />
+      )}
+    </>
+  );
+}
+
+function GrantRow({ grant, user }: { readonly grant: Grant; readonly user: Whoami }): ReactNode {
+  const { ID, Name, Credential, Issuer, Claims = {} } = grant;
+  const isSession = Credential === "session";
+  const isOwn = user.Credential !== undefined && (user.Name === Name || user.Name.startsWith(`${Name}:`));
+  return (
+    <tr>
+      <th scope="row">{Name}</th>
       <td>{formatPermissions(grant)}</td>
-      <td className="soft" title={grant.Issuer}>
-        {[grant.Credential, ...formatClaims(grant.Claims ?? {})].join(" ")}
+      <td className="soft" title={Issuer}>
+        {[Credential, ...formatClaims(Claims)].join(" ")}
       </td>
       <td className="with-action">
         <Expiry grant={grant} />
@@ -95,22 +122,20 @@ function Grants({
           requiresAdmin
           isIrreversible
           label="Revoke"
-          title={`Revoke access for ${grant.Name}`}
-          description={`Revokes access for ${grant.Name} immediately and closes their open connections.`}
-          command={`skein access revoke ${quoteShellArgument(grant.Name)}`}
-          run={(signal) =>
-            callApi(`/skein/v1/access/${grant.ID}`, { method: "DELETE", signal }).then(() => setRevoked(grant.ID))
+          title={`Revoke access for ${Name}`}
+          description={
+            isSession
+              ? `Ends the sessions of ${Name} immediately. The user can sign in again for as long as a grant matches.`
+              : `Revokes access for ${Name} immediately and closes their open connections.`
           }
-        />
+          command={`skein access revoke ${quoteShellArgument(Name)}`}
+          run={(signal) => sendChange(`${accessPath}/${ID}`, { method: "DELETE", signal })}
+        >
+          {isOwn && <Callout level="blocked">You are signed in with this access, and will be signed out.</Callout>}
+        </Action>
       </td>
     </tr>
   );
-  const empty = (
-    <EmptyState icon={Users} title="No access grants yet" action={grantButton}>
-      Create a token to let a teammate or a CI pipeline use the dashboard, the CLI and the API remotely.
-    </EmptyState>
-  );
-  return <Table columns={columns} rows={[...data, ...sessions]} renderRow={renderRow} empty={empty} />;
 }
 
 function Expiry({ grant: { Expired, ExpiresAt } }: { readonly grant: Grant }): ReactNode {

@@ -1,6 +1,8 @@
 import { type FormEvent, type ReactNode, useState } from "react";
 import { callApi } from "../data/api.ts";
-import { signIn } from "../data/session.ts";
+import { describeError } from "../data/error-text.ts";
+import { useClusterSelector } from "../data/live.ts";
+import { getAuthHeaders, isWellFormedToken, signIn } from "../data/session.ts";
 import { SingleSignOn } from "./single-sign-on.tsx";
 
 /** Whether the page is served by `skein dashboard`, which uses local HTTP and signs users in with a one-time link. */
@@ -9,16 +11,20 @@ const isLocal = location.protocol === "http:";
 /** The sign-in form for browsers without a client certificate. Users enter a token issued by an admin. */
 export function SignInPage(): ReactNode {
   const [error, setError] = useState("");
+  // The managers reveal the name only after the sign-in, so it is known only if this tab was signed in before.
+  const clusterName = useClusterSelector(({ name }) => name);
   const submit = async (event: FormEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
     const token = String(new FormData(event.currentTarget).get("token")).trim();
-    // A stored token that is no valid header value would make every request fail, even after a reload.
-    if (!/^[!-~]+$/.test(token)) return setError("Invalid token: paste it without quotes or other characters.");
-    signIn(token);
-    await callApi("/skein/v1/access/whoami").then(
-      () => location.reload(),
-      (reason: unknown) => setError(reason instanceof Error ? reason.message : String(reason)),
-    );
+    if (!isWellFormedToken(token)) return setError("Invalid token: paste it without quotes or other characters.");
+    try {
+      // The token is stored only if it works, because every tab of this browser switches to the stored token.
+      await callApi("/skein/v1/access/whoami", { headers: { authorization: `Bearer ${token}` }, retryTimeoutMs: 0 });
+      signIn(token);
+      location.reload();
+    } catch (reason) {
+      setError(describeError(reason));
+    }
   };
   return (
     <main id="main" className="card sign-in">
@@ -26,6 +32,12 @@ export function SignInPage(): ReactNode {
       <h1>
         <img src="/icon.svg" alt="" width="32" height="32" /> Skein
       </h1>
+      {!isLocal && <p className="soft">Sign in to {clusterName === "" ? location.host : clusterName}.</p>}
+      {!isLocal && "authorization" in getAuthHeaders() && (
+        <p className="error warning" role="status">
+          You were signed out, because your access has expired or was revoked.
+        </p>
+      )}
       {!isLocal && <SingleSignOn />}
       {isLocal ? (
         <p>

@@ -2,8 +2,14 @@ import { type ReactNode, useEffect, useState } from "react";
 import { loginPath } from "../../../../client/authorization.ts";
 import type { LoginOptions } from "../../../../model/api/login.ts";
 import { callApi } from "../data/api.ts";
-import { describeError } from "../data/error-text.ts";
-import { callbackPath, finishSingleSignOn, type SignInFailure, startSingleSignOn } from "../data/single-sign-on.ts";
+import { describeError, toSentence } from "../data/error-text.ts";
+import {
+  callbackPath,
+  finishSingleSignOn,
+  type SignInChoice,
+  type SignInFailure,
+  startSingleSignOn,
+} from "../data/single-sign-on.ts";
 
 const toFailure = (error: unknown): SignInFailure => ({ message: describeError(error) });
 
@@ -24,7 +30,8 @@ export function SingleSignOn(): ReactNode {
   }, []);
   if (issuer === undefined) return null;
   if (callback !== undefined && failure === undefined) return <p role="status">Signing in…</p>;
-  const start = (grant?: string): void => void startSingleSignOn(grant).catch((error) => setFailure(toFailure(error)));
+  const start = (choice: SignInChoice = {}): void =>
+    void startSingleSignOn(choice).catch((error) => setFailure(toFailure(error)));
   const grants = failure?.Grants;
   return (
     <div className="fields">
@@ -36,14 +43,19 @@ export function SingleSignOn(): ReactNode {
         <p>Select the grant for this session.</p>
       )}
       {grants?.map((grant) => (
-        <button key={grant} type="button" className="primary" onClick={() => start(grant)}>
+        <button key={grant} type="button" className="primary" onClick={() => start({ grant })}>
           {grant}
         </button>
       ))}
       {failure !== undefined && grants === undefined && (
-        <p className="error" role="alert">
-          {failure.message}
-        </p>
+        <>
+          <p className="error" role="alert">
+            {toSentence(failure.message)}
+          </p>
+          <button type="button" onClick={() => start({ switchesAccount: true })}>
+            Use another account
+          </button>
+        </>
       )}
       <p className="soft">Or use an access token:</p>
     </div>

@@ -38,12 +38,12 @@ function* listSearchables(cluster: Cluster): Generator<SearchResult> {
   yield* listPages(cluster);
   for (const name of getStackNames(cluster)) yield { kind: "stack", name, href: getStackPath(name) };
   for (const service of tables.service.values()) {
-    const { id, name, image, ports, volumes } = service;
+    const { id, name, image, ports, volumes, hosts = [] } = service;
     yield {
       kind: isJob(service) ? "job" : "service",
       name,
       href: getServicePath(service),
-      keywords: [id, image, ...ports, ...volumes].join(" "),
+      keywords: [id, image, ...ports, ...volumes, ...hosts].join(" "),
     };
   }
   for (const { id, name, address, labels } of tables.node.values())

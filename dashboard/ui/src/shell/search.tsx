@@ -3,6 +3,7 @@ import { SearchIcon } from "lucide-react";
 import { type KeyboardEvent, type ReactNode, useEffect, useMemo, useState } from "react";
 import { useLocation } from "wouter";
 import type { Grant } from "../../../../model/api/responses.ts";
+import { scrollIntoView } from "../components/ui/scroll.ts";
 import { callApi } from "../data/api.ts";
 import { useCluster } from "../data/live.ts";
 import { useRole } from "../data/navigation.ts";
@@ -91,6 +92,7 @@ function Palette({ onClose }: { readonly onClose: () => void }): ReactNode {
             id={`hit-${index}`}
             role="option"
             aria-selected={index === selectedIndex}
+            ref={index === selectedIndex ? scrollIntoView : undefined}
             onClick={() => openResult(hit)}
           >
             <ResultIcon href={hit.href} /> <span>{hit.name}</span> <small>{hit.kind}</small>

@@ -1,14 +1,16 @@
 import { execFile } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
+import tls from "node:tls";
 import { promisify } from "node:util";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
 import { addDashboard } from "../../../../dashboard/server/remote.ts";
 import { startBrowser } from "../../../../dashboard/ui/test/browser.ts";
 import { buildUi } from "../../../../dashboard/ui/test/memory-cluster.ts";
 import { root } from "../../../runner/step.ts";
 import { SignInFixture } from "./fixture.ts";
+import { clientSecret, TestProvider } from "./provider.ts";
 
 /* Signs in to the dashboard and the CLI with Chromium, at a real OpenID Connect provider, and runs the shop's sign-in step. */
 
@@ -90,7 +92,7 @@ test("lets an admin end one person's session, but not replace the own grant or a
     developers: "is for single sign-on",
   })) {
     await page.getByRole("button", { name: "Grant access" }).click();
-    await dialog.getByLabel("Name").fill(name);
+    await dialog.getByLabel("Name", { exact: true }).fill(name);
     await dialog.getByRole("button", { name: "Grant access" }).click();
     await dialog.getByText(message).waitFor();
     await page.keyboard.press("Escape");
@@ -101,9 +103,23 @@ test("lets an admin end one person's session, but not replace the own grant or a
   expect(await swarm.mustAdmin("access ls --format {{.Name}}")).toContain("developers");
 });
 
-test("shows why a user has no access", async () => {
+test("shows why a user has no access, and lets the user choose another account", async () => {
   const page = await signInToDashboard("bob");
-  expect(await page.getByRole("alert").textContent()).toContain("no grant matches bob@example.com");
+  expect(await page.getByRole("alert").textContent()).toContain("Sign-in failed: no grant matches bob@example.com");
+  await page.getByRole("button", { name: "Use another account" }).click();
+  await signInAtProvider(page, "alice");
+  await page.getByText("Signed in as developers:alice@example.com").waitFor();
+});
+
+test("stores no token that fails, and ignores a malformed token that is already stored", async () => {
+  const page = await open(swarm.origin);
+  await page.getByLabel("Access token").fill("skein_wrong");
+  await page.getByRole("button", { name: "Sign in", exact: true }).click();
+  await page.getByRole("alert").waitFor();
+  expect(await page.evaluate('localStorage.getItem("session")')).toBeNull();
+  await page.evaluate('localStorage.setItem("session", "“token”")');
+  await page.reload();
+  await page.getByLabel("Access token").waitFor();
 });
 
 test("rejects a redirect that the tab has not requested", async () => {
@@ -118,6 +134,7 @@ test("lets the user select a grant, and signs the user out when it is revoked", 
   await page.getByText("Signed in as staff:alice@example.com").waitFor();
   await swarm.mustAdmin("access revoke staff");
   await page.getByRole("button", { name: "Sign in with 127.0.0.1" }).waitFor();
+  await page.getByText("your access has expired or was revoked").waitFor();
 });
 
 test("`skein login` signs in through the browser, and docker uses the session", async () => {
@@ -150,4 +167,36 @@ test("the shop's workflow signs in without a stored token", async () => {
   };
   await promisify(execFile)("bash", ["-e", "-c", step.run], { env });
   expect((await swarm.inSession("access whoami")).stdout).toContain("ci:octo has the role deploy");
+});
+
+test("grants by claim in the dashboard, and signs in at an HTTPS provider only with the right client secret", async () => {
+  const { provider, ca } = await TestProvider.startWithPrivateCa([`${swarm.origin}/login/callback`]);
+  vi.spyOn(tls, "getCACertificates").mockImplementation((store) => (store === "system" ? [ca] : []));
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    provider.stop();
+  });
+  const setProvider = async (ClientSecret: string): Promise<void> => {
+    const settings = { Issuer: provider.issuer, ClientID: "confidential", ClientSecret };
+    expect(await swarm.leader.request("POST", "/skein/v1/oidc", settings)).toMatchObject({ status: 200 });
+  };
+  await setProvider("wrong");
+  const admin = await open(`${swarm.origin}/access`);
+  await admin.getByLabel("Access token").fill(await swarm.mustAdmin("access grant owner --role admin --token"));
+  await admin.getByRole("button", { name: "Sign in", exact: true }).click();
+  await admin.getByRole("button", { name: "Grant access" }).click();
+  const dialog = admin.getByRole("dialog");
+  await dialog.getByLabel("Grant to").selectOption("people");
+  await dialog.getByLabel("Name", { exact: true }).fill("company");
+  await dialog.getByLabel("Claims", { exact: true }).fill("groups=staff");
+  await dialog.getByRole("button", { name: "Grant access" }).click();
+  await admin.getByRole("row", { name: "groups=staff" }).waitFor();
+
+  const page = await signInToDashboard("bob");
+  expect(await page.getByRole("alert").textContent()).toMatch(/client/i);
+  await setProvider(clientSecret);
+  await page.getByRole("button", { name: "Sign in with 127.0.0.1" }).click();
+  await page.getByText("Signed in as company:bob@example.com").waitFor();
+  expect(await page.evaluate("JSON.stringify([localStorage, sessionStorage])")).not.toContain(clientSecret);
+  await admin.getByRole("row", { name: "company:bob@example.com" }).waitFor();
 });

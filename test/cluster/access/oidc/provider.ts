@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createHttpsServer, Server as HttpsServer, type ServerOptions } from "node:https";
@@ -5,6 +6,8 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { type CryptoKey, exportJWK, generateKeyPair, type JWTPayload, SignJWT } from "jose";
 import { Provider } from "oidc-provider";
+import { realRandom } from "../../../../base/io/real.ts";
+import { createRoot, Issuer } from "../../../../manager/ca/io/certificate.ts";
 
 const accounts: Readonly<Record<string, object>> = {
   alice: { email: "alice@example.com", email_verified: true, groups: ["staff", "developers"] },
@@ -30,6 +33,25 @@ export class TestProvider {
     const provider = new TestProvider(server, redirectUris);
     await provider.rotateKey();
     return provider;
+  }
+
+  /** Serves HTTPS with a certificate from a new CA, whose certificate is `ca`. */
+  static async startWithPrivateCa(
+    redirectUris: readonly string[],
+  ): Promise<{ readonly provider: TestProvider; readonly ca: string }> {
+    const root = createRoot(Date.now(), realRandom, "company-ca");
+    const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
+    const subject = {
+      names: [],
+      addresses: ["127.0.0.1"],
+      publicKey: keys.publicKey.export({ type: "spki", format: "der" }),
+      validity: { notBefore: Date.now() - 60_000, notAfter: Date.now() + 3_600_000 },
+    };
+    const provider = await TestProvider.start(redirectUris, {
+      cert: new Issuer(root).signServer(subject, realRandom),
+      key: keys.privateKey.export({ type: "pkcs8", format: "pem" }),
+    });
+    return { provider, ca: root.certificate };
   }
 
   private constructor(server: Server, redirectUris: readonly string[]) {

@@ -1,11 +1,8 @@
-import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import tls from "node:tls";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { realRandom } from "../../../../base/io/real.ts";
-import { createRoot, Issuer } from "../../../../manager/ca/io/certificate.ts";
 import { until } from "../../harness/cluster.ts";
 import { SignInFixture } from "./fixture.ts";
 import { clientSecret, TestProvider } from "./provider.ts";
@@ -34,18 +31,7 @@ test("reads the provider's metadata through the proxy of the managers", async ()
 });
 
 test("signs in at a provider with a private CA, once the managers' host trusts that CA", async () => {
-  const root = createRoot(Date.now(), realRandom, "company-ca");
-  const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const subject = {
-    names: [],
-    addresses: ["127.0.0.1"],
-    publicKey: keys.publicKey.export({ type: "spki", format: "der" }),
-    validity: { notBefore: Date.now() - 60_000, notAfter: Date.now() + 3_600_000 },
-  };
-  const provider = await TestProvider.start([swarm.redirectUri], {
-    cert: new Issuer(root).signServer(subject, realRandom),
-    key: keys.privateKey.export({ type: "pkcs8", format: "pem" }),
-  });
+  const { provider, ca } = await TestProvider.startWithPrivateCa([swarm.redirectUri]);
   const publicCas = tls.getCACertificates("default");
   onTestFinished(() => {
     vi.restoreAllMocks();
@@ -55,12 +41,12 @@ test("signs in at a provider with a private CA, once the managers' host trusts t
   const setProvider = () => swarm.leader.request("POST", "/skein/v1/oidc", settings);
   expect((await setProvider()).body.message).toContain("NODE_EXTRA_CA_CERTS");
 
-  vi.spyOn(tls, "getCACertificates").mockImplementation((store) => (store === "system" ? [root.certificate] : []));
+  vi.spyOn(tls, "getCACertificates").mockImplementation((store) => (store === "system" ? [ca] : []));
   expect((await setProvider()).status).toBe(200);
   await swarm.mustAdmin("access grant developers --role view --claim groups=developers");
   const openLink = async (link: string): Promise<unknown> => {
     // The browser shares this process, so it trusts the CA only while the manager sends no request.
-    tls.setDefaultCACertificates([root.certificate]);
+    tls.setDefaultCACertificates([ca]);
     return fetch(await provider.authorize(link, "alice").finally(() => tls.setDefaultCACertificates(publicCas)));
   };
   expect(await swarm.logIn({ openLink })).toMatchObject({ exitCode: 0, stderr: "" });

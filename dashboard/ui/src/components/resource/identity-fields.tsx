@@ -1,7 +1,9 @@
 import { type ReactNode, useId, useState } from "react";
+import { validateStackName } from "../../../../../base/access-name.ts";
 import { validateName } from "../../../../../model/parse/name.ts";
 import { validateSecretOrConfigSpec } from "../../../../../model/parse/secret-spec.ts";
 import { getStackNames } from "../../data/derive.ts";
+import { toSentence } from "../../data/error-text.ts";
 import { useCluster } from "../../data/live.ts";
 import { SelectField, TextField } from "../ui/form.tsx";
 import { hasStackPrefix, type ResourceKind } from "./usage.ts";
@@ -16,8 +18,10 @@ interface Identity {
 export function useIdentity(kind: ResourceKind, stackHint: string): Identity {
   const cluster = useCluster();
   const ownStacks = cluster.caller?.stacks;
+  // A grant for STACK--* also covers previews that do not exist yet, but the pattern itself is no stack.
+  const namedStacks = ownStacks?.filter((own) => !own.endsWith("*"));
   const [name, setName] = useState("");
-  const [stack, setStack] = useState(ownStacks?.[0] ?? "");
+  const [stack, setStack] = useState(namedStacks?.[0] ?? "");
   // Read the existing names only once. Otherwise, the entered name would be marked as taken as soon as the new object
   // was created.
   const [takenNames] = useState(() => [...cluster.tables[kind].values()].map((row) => row.name.toLowerCase()));
@@ -29,24 +33,33 @@ export function useIdentity(kind: ResourceKind, stackHint: string): Identity {
         ? 'Use up to 63 letters, digits, "-" and "_". Start and end with a letter or digit.'
         : 'Use up to 64 letters, digits, "-", "_" and ".". Start and end with a letter or digit.';
     if (takenNames.includes(name.toLowerCase())) return `A ${kind} with this name already exists.`;
-    if (ownStacks !== undefined && !hasStackPrefix(name, stack)) return `The name must start with "${stack}_".`;
+    if (ownStacks !== undefined && stack !== "" && !hasStackPrefix(name, stack))
+      return `The name must start with "${stack}_".`;
     return "";
   };
-  const stackProps = { label: "Stack", hint: stackHint, value: stack, set: setStack };
+  const isUnknown = stack.trim() !== "" && !getStackNames(cluster).includes(stack.trim());
+  const hint = isUnknown ? `No stack is named ${stack.trim()} yet. ${stackHint}` : stackHint;
+  const stackProps = { label: "Stack", hint, value: stack, set: setStack };
   const fields = (
     <>
       <TextField
         rejects={/already exists|names must begin|pre-defined network/}
         label="Name"
-        placeholder={ownStacks === undefined ? undefined : `${stack}_`}
+        placeholder={ownStacks === undefined || stack === "" ? undefined : `${stack}_`}
         value={name}
         set={setName}
         error={getNameError()}
       />
-      {ownStacks === undefined ? (
-        <TextField {...stackProps} placeholder="None" list={listId} />
+      {namedStacks === undefined || namedStacks.length !== ownStacks?.length ? (
+        <TextField
+          {...stackProps}
+          required={ownStacks !== undefined}
+          placeholder={ownStacks?.join(", ") ?? "None"}
+          error={stack.trim() === "" ? "" : toSentence(validateStackName(stack.trim()) ?? "")}
+          list={listId}
+        />
       ) : (
-        <SelectField {...stackProps} options={ownStacks} />
+        <SelectField {...stackProps} options={namedStacks} />
       )}
       <datalist id={listId}>
         {getStackNames(cluster).map((known) => (

@@ -19,11 +19,12 @@ interface LabelFieldsProps {
 }
 
 export function LabelFields({ hint, rows, set, reserved = {} }: LabelFieldsProps): ReactNode {
-  const getKeyError = ({ key, value }: LabelRow, index: number): string => {
+  const getKeyError = ({ key: typed, value }: LabelRow, index: number): string => {
+    const key = typed.trim();
     if (key === "") return value === "" ? "" : "Enter a key.";
     if (key.includes("=")) return 'A key cannot contain "=".';
     if (Object.hasOwn(reserved, key)) return `Use the ${reserved[key]} field to set this label.`;
-    return rows.findIndex((row) => row.key === key) < index ? "Another label has this key." : "";
+    return rows.findIndex((row) => row.key.trim() === key) < index ? "Another label has this key." : "";
   };
   return (
     <RepeatableRows
@@ -44,6 +45,7 @@ export function LabelFields({ hint, rows, set, reserved = {} }: LabelFieldsProps
           <TextField
             isLabelHidden
             label="Value"
+            rejects={row.key.trim() === "" ? undefined : { test: (error) => isAboutLabel(error, row.key.trim()) }}
             placeholder="value"
             value={row.value}
             set={(value) => update({ value })}
@@ -54,9 +56,13 @@ export function LabelFields({ hint, rows, set, reserved = {} }: LabelFieldsProps
   );
 }
 
+function isAboutLabel(error: string, key: string): boolean {
+  return [":", "=", " "].some((end) => error.toLowerCase().includes(`label ${key.toLowerCase()}${end}`));
+}
+
 /** Converts the rows to labels, and skips the rows that were left empty. */
 export function toLabels(rows: readonly LabelRow[]): Labels {
-  return Object.fromEntries(rows.filter(({ key }) => key !== "").map(({ key, value }) => [key, value]));
+  return Object.fromEntries(rows.map(({ key, value }) => [key.trim(), value]).filter(([key]) => key !== ""));
 }
 
 export function formatLabelFlags(labels: Labels, flag = "--label"): readonly string[] {

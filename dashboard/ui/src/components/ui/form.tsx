@@ -46,7 +46,7 @@ interface FrameProps {
   /** Blocks submission. The message appears once the user has left the field or has tried to submit the form. */
   readonly error?: string | undefined;
   /** Matches the managers' errors that are about this field. */
-  readonly rejects?: RegExp | undefined;
+  readonly rejects?: Pick<RegExp, "test"> | undefined;
   /** Hides the label visually. Screen readers still announce it. */
   readonly isLabelHidden?: boolean | undefined;
 }
@@ -115,7 +115,7 @@ export function CheckboxField(props: ValueProps<boolean> & NativeProps<"input">)
 
 /** An error message that appears during a click moves the button away from the pointer, so the click is lost. */
 function isButtonPressed(): boolean {
-  return document.querySelector("button:active") !== null;
+  return document.querySelector(":is(button, summary, a, label, input[type=checkbox]):active") !== null;
 }
 
 function FieldFrame(props: FrameProps & { readonly className?: string; readonly children: ReactElement }): ReactNode {

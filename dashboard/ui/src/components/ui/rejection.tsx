@@ -1,5 +1,6 @@
 import { createContext, type ReactNode, type RefObject, use, useId, useLayoutEffect, useState } from "react";
 import { toSentence } from "../../data/error-text.ts";
+import { scrollIntoView } from "./scroll.ts";
 
 /* Shows the managers' rejection of a form next to the field that it is about. */
 
@@ -28,13 +29,9 @@ export function FormError(): ReactNode {
   );
 }
 
-function scrollIntoView(element: HTMLElement | null): void {
-  element?.scrollIntoView({ block: "nearest" });
-}
-
 /** Returns the form's error if it matches `pattern`, until `dismiss` is called, and moves the focus to the control. */
 export function useFieldRejection(
-  pattern: RegExp | undefined,
+  pattern: Pick<RegExp, "test"> | undefined,
   control: RefObject<HTMLElement | null>,
 ): { readonly rejection: string; readonly dismiss: () => void } {
   const { message, fields, setFields } = use(RejectionContext);
@@ -54,6 +51,6 @@ export function useFieldRejection(
     control.current?.focus();
   }, [isShown, control]);
   // The field's own label replaces the API's name for it.
-  const text = toSentence(message.replace(/^(?:Label skein\.[\w.-]+|(?:[A-Z][a-z]*\.?)+): /, ""));
+  const text = toSentence(message.replace(/^(?:Label skein\.[\w.-]+|[A-Z][\w.]*): /, ""));
   return { rejection: isShown && !isDismissed ? text : "", dismiss: () => setDismissed(true) };
 }
