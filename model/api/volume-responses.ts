@@ -80,6 +80,8 @@ export interface ServiceMove {
   readonly StoppedAt?: string;
   readonly EndedAt?: string;
   readonly Error?: string;
+  /** Set if the state is `failed` because a user has canceled the move. */
+  readonly IsCanceled?: true;
   /** The volumes in which the target keeps its old copy from a failover or a failed return. */
   readonly KeptVolumes?: readonly string[];
   /** Present after the source node has measured the volumes, and removed when the move ends. Sizes are in bytes. */

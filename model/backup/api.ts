@@ -78,6 +78,8 @@ export interface BackupStatus {
   readonly Volumes?: readonly string[];
   /** The volumes and host paths that the last successful backup of a replica contains. */
   readonly BackedUpVolumes: readonly string[];
+  /** The time of that backup for each of these volumes. */
+  readonly LastGoodAtByVolume?: Readonly<Record<string, string>>;
   readonly NextRunAt?: string;
   /**
    * The time of the last successful backup. If the service has several replicas, this is the earliest such time among
@@ -113,6 +115,9 @@ export interface BackupSummary {
   readonly CreatedAt: string;
   readonly Mode?: BackupMode;
   readonly Image?: string;
+  /** The size, and the limitations such as missing data. Listed only while the run is among the recent runs. */
+  readonly Bytes?: number;
+  readonly Warnings?: readonly string[];
   /** `Volume` is absent for a dump and for the cluster state. */
   readonly Snapshots: readonly { readonly ID: string; readonly Volume?: string }[];
 }
@@ -191,6 +196,9 @@ export interface RunSummary {
   readonly Warnings?: readonly string[];
   /** Absent for the cluster state. */
   readonly Service?: string;
+  readonly Stack?: string;
+  /** The volumes that a backup run has stored. */
+  readonly Volumes?: readonly string[];
   /** 0 if the run belongs to no slot, such as the dump of a service's primary. */
   readonly Slot: number;
   readonly Target: string;

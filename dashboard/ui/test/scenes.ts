@@ -310,7 +310,12 @@ async function tourStorage(tour: Tour, cluster: MemoryCluster): Promise<void> {
     images: "/images",
     certificates: "/routes",
   });
-  await tour.showDialogs("/volumes/shop_data", { move: "Move", restore: "Restore", settings: "Backup settings" });
+  await tour.showDialogs("/volumes/shop_data", {
+    move: "Move",
+    standby: "Set up a standby copy",
+    restore: "Restore",
+    settings: "Backup settings",
+  });
   await tour.showDialogs("/backups", { target: "Add target" });
   await tour.showDialogs("/images", { prune: "Prune" });
   await tour.showDialogs("/routes", { ingress: "Edit settings" });

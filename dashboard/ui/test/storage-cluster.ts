@@ -7,11 +7,12 @@ import { serviceSpec } from "../../../manager/plan/scenario/spec.ts";
 import { moveCommand } from "../../../manager/plan/scenario/volumes.ts";
 import { apply } from "../../../manager/store/state.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import type { Change } from "../../../model/cluster/view.ts";
+import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import type { CertificateFailure } from "../../../model/http/certificate.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { moveProgressQuery } from "../../../model/parse/node-queries.ts";
+import { volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { findMove } from "../../../model/volume/switch.ts";
 import { type MemoryCluster, put } from "./memory-cluster.ts";
@@ -38,6 +39,7 @@ d3ed2cJYEGCmxfjGTeQmpTSeRDVGBuQ=
 export class StorageCluster {
   readonly simulation = new Simulation();
   readonly rows = this.simulation.state;
+  readonly removedVolumes: string[] = [];
   /** While this promise is pending, the nodes do not report volume sizes. */
   measurement: Promise<unknown> = Promise.resolve();
 
@@ -60,7 +62,7 @@ export class StorageCluster {
     manager.managerStates = () => new Map([[asId("m1"), { leader: true, reachable: true }]]);
     manager.queryClientOf = (id) =>
       rows.node(id)?.status.state === "ready"
-        ? { supports: () => true, sendQuery: (topic) => this.#reply(id, topic) }
+        ? { supports: () => true, sendQuery: (topic, body) => this.#reply(id, topic, body) }
         : undefined;
     const { onApplied } = leader;
     leader.onApplied = (applied) => {
@@ -69,11 +71,20 @@ export class StorageCluster {
     };
   }
 
-  async #reply(node: string, topic: string): Promise<unknown> {
+  async #reply(node: string, topic: string, body: unknown): Promise<unknown> {
     if (topic === moveProgressQuery.topic)
       return { bytes: 48 * mebibyte, pass: 1, passBytes: 48 * mebibyte, passDoneBytes: 12 * mebibyte };
+    if (topic === volumeRemovalQuery.topic) return this.#remove(node, body as { name: string; isDryRun: boolean });
     await this.measurement;
     return [...this.simulation.node(node).volumes.keys()].map((name) => ({ name, bytes: 48 * mebibyte }));
+  }
+
+  #remove(node: string, { name, isDryRun }: { readonly name: string; readonly isDryRun: boolean }): readonly string[] {
+    if (isDryRun) return [];
+    this.simulation.node(node).volumes.delete(name);
+    this.removedVolumes.push(name);
+    this.simulation.settle();
+    return [];
   }
 
   /** Creates the service `<stack>_db` on w1, with the volume `<stack>_data`. `options` are as in the planner's scenarios. */
@@ -110,13 +121,14 @@ export class StorageCluster {
   }
 
   /** Deploys the service with a standby copy that is 40 seconds old. */
-  deployWithStandby(stack: string): void {
+  deployWithStandby(stack: string, beforeCopy?: () => void): void {
     const { simulation, rows } = this;
     for (const { id: nodeId, description } of [...rows.nodes()]) {
       const upgraded = { ...assertPresent(description, "the node's description") };
       simulation.leader.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", description: upgraded });
     }
     this.deploy(stack, "skein.standby=1m");
+    beforeCopy?.();
     simulation.run({ kind: "planStandbys" });
     const capturedAt = simulation.leader.now - 40_000;
     const event = { kind: "refreshed", attemptedAt: capturedAt, capturedAt, pausedMs: 200, targetFailures: 0 } as const;
@@ -139,7 +151,7 @@ export class StorageCluster {
       targets: holders,
       holders,
     };
-    this.#write(put("image", row));
+    this.write("image", row);
     return id;
   }
 
@@ -148,19 +160,11 @@ export class StorageCluster {
     const { now } = this.simulation.leader;
     const notAfter = now + days * dayMs;
     const issued = { chain, key: "", notBefore: notAfter - 90 * dayMs, notAfter };
-    this.#write(
-      put("certificate", {
-        id: `acme/${host}`,
-        meta: newMeta(now),
-        host,
-        issuer: "acme",
-        issued,
-        ...(failure && { failure }),
-      }),
-    );
+    const row = { id: `acme/${host}`, meta: newMeta(now), host, issuer: "acme", issued } as const;
+    this.write("certificate", { ...row, ...(failure && { failure }) });
   }
 
-  #write(change: Change): void {
-    apply(this.rows, { index: this.rows.index + 1, nowMs: this.simulation.leader.now, changes: [change] });
+  write<Table extends TableName>(table: Table, row: Rows[Table]): void {
+    apply(this.rows, { index: this.rows.index + 1, nowMs: this.simulation.leader.now, changes: [put(table, row)] });
   }
 }

@@ -14,8 +14,12 @@ test.each([
 });
 
 test("shows the time of a backup only for the volumes that the backup contains", () => {
-  const volumes = { Volumes: ["data", "added"], BackedUpVolumes: ["data", "anonymous"] };
-  const status = { Service: "db", Target: "nas", Suspended: false, Problems: [], LastGoodAt: "today", ...volumes };
+  const volumes = {
+    Volumes: ["data", "added"],
+    BackedUpVolumes: ["data", "anonymous"],
+    LastGoodAtByVolume: { data: "today", anonymous: "today" },
+  };
+  const status = { Service: "db", Target: "nas", Suspended: false, Problems: [], LastGoodAt: "yesterday", ...volumes };
   const getTime = (Name: string): unknown => findBackupStatus({ Name, Services: ["db"] }, [status])?.LastGoodAt;
   expect(["data", "added", "anonymous", "other"].map(getTime)).toEqual(["today", undefined, "today", undefined]);
 });

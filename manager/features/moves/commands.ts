@@ -49,6 +49,7 @@ import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../../volume/sl
 import { applyCopyEvent } from "../../volume/transitions.ts";
 import { respondWithEffects } from "./api/copy-routes.ts";
 import { previewMove, startMove } from "./api/routes.ts";
+import { moveCanceled } from "./canceled.ts";
 import { findRetryableReturn, returnDelaysMs } from "./move-start.ts";
 
 declare module "../../../model/cluster/command.ts" {
@@ -188,10 +189,9 @@ function retryReturn(draft: Draft, service: Service | undefined, moveId: string,
 
 function cancelMove(draft: Draft, { id }: CommandOf<"cancelMove">, context: Context): CommandResult {
   const service = requireRow(draft, "service", id);
-  const error = "the move was canceled";
   const failedReturn = findRetryableReturn(service, context.now);
   const move = findMove(draft, id);
-  if (move !== undefined) failMove(draft, service, omit(move, ["retriesLeft"]), error, context);
+  if (move !== undefined) failMove(draft, service, omit(move, ["retriesLeft"]), moveCanceled, context);
   else if (failedReturn !== undefined)
     setMove(draft, service, { ...omit(failedReturn, ["retriesLeft"]), error: "moving the data back was canceled" });
   else throw precondition(`service ${service.spec.Name} has no move in progress`);

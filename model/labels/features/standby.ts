@@ -5,7 +5,7 @@ import { getLabel } from "../table/read.ts";
 import { serviceLabels } from "../table/service.ts";
 import { volumeAffinityLabel } from "../volume-affinity.ts";
 
-const standbyLabels = {
+export const standbyLabels = {
   /** The interval between refreshes of the standby copy, or `off`. */
   every: "skein.standby",
   mode: "skein.standby.mode",

@@ -1,10 +1,8 @@
-import { spawn } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { cacheDirectory } from "../../../deploy/images/cache.ts";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
-import { attempt, run } from "../../../deploy/tools/command.ts";
 import { readCodeBlocks, splitCommands } from "../../docs/code-blocks.ts";
+import { findRclone, serveStorage } from "../backup/rclone.ts";
 import { eventually } from "../harness/cluster.ts";
 import { DatabaseLab } from "./harness.ts";
 
@@ -17,44 +15,10 @@ const examples = readCodeBlocks()
   .filter(({ skipReason }) => skipReason?.includes("backup-drill.long.ts"))
   .map(({ text }) => splitCommands(text).join("\n"));
 const unusedExamples = new Set(examples);
-let rclone = "";
-
-/** Returns an rclone binary that supports `serve s3`. The version in Debian 12 lacks that command. */
-async function findRclone(): Promise<string> {
-  const onPath = (
-    await attempt(["sh", "-c", "rclone serve s3 --help | grep -q auth-key && command -v rclone"])
-  ).stdout.trim();
-  if (onPath !== "") return onPath;
-  const prefix = `${cacheDirectory}/rclone`;
-  if (!existsSync(`${prefix}/bin/rclone`)) {
-    if ((await attempt(["micromamba", "--version"])).code !== 0)
-      throw new Error("install rclone 1.65 or later, or micromamba");
-    await run(["micromamba", "create", "--yes", "--prefix", prefix, "--channel", "conda-forge", "rclone"]);
-  }
-  return `${prefix}/bin/rclone`;
-}
-
-/** Starts an S3 or SFTP server. The server stops when the lab stops, but the stored files are kept. */
-async function serve(protocol: "s3" | "sftp", port: number, flags: readonly string[]): Promise<void> {
-  const { address } = lab.host("client");
-  mkdirSync(`${directory}/${protocol}/backups`, { recursive: true });
-  const server = [
-    rclone,
-    "serve",
-    protocol,
-    "--config=/dev/null",
-    `--addr=${address}:${port}`,
-    ...flags,
-    `${directory}/${protocol}`,
-  ];
-  const [program = "", ...args] = lab.wrapCommand("client", server);
-  spawn(program, args, { stdio: "ignore" });
-  await eventually(`the ${protocol} server`, async () => (await shop.run("client", "ss -Hltn")).includes(`:${port}`));
-}
 
 async function recreateLab(): Promise<void> {
   await shop.recreate();
-  await serve("s3", s3.port, [`--auth-key=${s3.id},${s3.secret}`]);
+  await serveStorage(lab, { protocol: "s3", port: s3.port, directory, flags: [`--auth-key=${s3.id},${s3.secret}`] });
 }
 
 /** Finds the guide's code block that contains `text`, and runs that block on the manager. */
@@ -81,7 +45,7 @@ function readWorkerProcesses(): readonly string[] {
 }
 
 beforeAll(async () => {
-  rclone = await findRclone();
+  await findRclone();
   await recreateLab();
 });
 afterAll(() => shop.close());
@@ -164,7 +128,8 @@ test("rejects an S3 target with a wrong secret key", async () => {
 test("backs up to an SFTP server only if the server presents the pinned host key", async () => {
   const { address } = lab.host("client");
   await shop.run("client", "for name in user host other; do ssh-keygen -q -t ed25519 -N '' -f $name; done");
-  await serve("sftp", 2022, [`--key=${directory}/host`, `--authorized-keys=${directory}/user.pub`]);
+  const flags = [`--key=${directory}/host`, `--authorized-keys=${directory}/user.pub`];
+  await serveStorage(lab, { protocol: "sftp", port: 2022, directory, flags });
   const add = (hostKey: string): string =>
     `echo "[${address}]:2022 $(cat ${hostKey}.pub)" > known_hosts
     skein backup target add --key-file backup.key --ssh-key user --known-hosts known_hosts nas sftp://backup@${address}:2022//backups`;

@@ -1,14 +1,18 @@
 import { type ReactNode, useState } from "react";
 import type { VolumeCopy } from "../../../../model/api/volume-responses.ts";
 import type { BackupStatus } from "../../../../model/backup/api.ts";
+import { RemovedServiceBackups, useRemovedServiceRuns } from "../components/backup/removed-service.tsx";
+import { useRuns } from "../components/backup/runs.tsx";
 import { backupsPath } from "../components/backup/status.tsx";
 import { LoadingOrError, NotFound } from "../components/common.tsx";
+import { Problems } from "../components/problem/problems.tsx";
 import { Form, SelectField } from "../components/ui/form.tsx";
+import { RemoveCopy } from "../components/volume/copy-actions.tsx";
 import { ServiceVolume } from "../components/volume/service-volume.tsx";
 import { RequestErrors } from "../components/volume/shared.tsx";
 import { type Copies, UnavailableBanner, VolumeHeader, VolumeSummary } from "../components/volume/volume-layout.tsx";
 import { compareCopies } from "../components/volume/volume-table.tsx";
-import { findBackupStatus, volumesPath } from "../components/volume/volumes.ts";
+import { findBackupStatus, getRestoredVolume, volumesPath } from "../components/volume/volumes.ts";
 import { getTasksVersion } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { useRefreshingFetch } from "../data/refresh.ts";
@@ -44,16 +48,33 @@ export function VolumePage({
   const backupService = findBackupStatus({ Name: name, Services: names }, statuses.data)?.Service;
   const service =
     services.find(({ id }) => id === selectedId) ?? services.find((each) => each.name === backupService) ?? services[0];
-  const errors = <RequestErrors errors={[all.error, statuses.error]} />;
+  const notices = (
+    <>
+      <RequestErrors errors={[all.error, statuses.error]} />
+      <Problems about={{ volume: name }} />
+    </>
+  );
+  const isUnused =
+    rest.length === 0 &&
+    first.Availability === "available" &&
+    first.Content !== "remote" &&
+    first.State !== "reserved" &&
+    first.Services.length + first.Tasks.length === 0;
   if (service === undefined)
     return (
       <>
-        <VolumeHeader copies={copies} />
+        <VolumeHeader copies={copies}>
+          {isUnused && getRestoredVolume(name) === undefined && <RemoveCopy copy={first} copies={copies} />}
+        </VolumeHeader>
         <div className="storage-page">
-          {errors}
+          {notices}
           <UnavailableBanner copies={copies} />
-          <VolumeSummary copies={copies} />
-          <p className="soft">Only the local volumes of replicated services can be moved or backed up.</p>
+          <VolumeSummary copies={copies}>
+            <FormerBackups name={name} />
+          </VolumeSummary>
+          {names.length > 0 && (
+            <p className="soft">Only the local volumes of replicated services can be moved or backed up.</p>
+          )}
         </div>
       </>
     );
@@ -65,7 +86,7 @@ export function VolumePage({
       initialStatuses={statuses.data}
       tab={tab}
     >
-      {errors}
+      {notices}
       {services.length > 1 && (
         <Form>
           <SelectField
@@ -78,5 +99,19 @@ export function VolumePage({
         </Form>
       )}
     </ServiceVolume>
+  );
+}
+
+/** Lists the backups that a removed service has made of the volume. */
+function FormerBackups({ name }: { readonly name: string }): ReactNode {
+  const { data = [], error } = useRuns();
+  const runs = useRemovedServiceRuns(data.filter(({ Volumes }) => Volumes?.includes(name)));
+  return (
+    <>
+      <RequestErrors errors={[error]} />
+      {runs.map((run) => (
+        <RemovedServiceBackups key={run.ID} run={run} />
+      ))}
+    </>
   );
 }

@@ -159,7 +159,7 @@ describe("secrets and configs", () => {
   test("previews a rotation, warns about the next deploy, and shows the progress", async () => {
     await open("/secrets/shop_password");
     await user.press("Rotate");
-    await user.waitForText("The next deploy of stack shop undoes this rotation");
+    await user.waitForText("The next deploy of stack shop is refused");
     expect(await region("Affected services").getByRole("listitem").allTextContents()).toEqual([
       "shop_db/run/secrets/passwordrolling update",
       "shop_web/run/secrets/passwordrolling update",
@@ -369,6 +369,7 @@ describe("nodes", () => {
     await field("Force the removal").check();
     await user.waitForText("skein node rm --force w2");
     await button("Remove").click();
+    await user.press("Accept and continue");
     await expect.poll(() => [...planned.rows.nodes()].map(({ id }) => id)).toEqual(["m1"]);
   });
 

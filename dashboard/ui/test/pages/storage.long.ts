@@ -96,7 +96,7 @@ describe("volumes", () => {
     };
     await startMove("m1");
     await user.confirmAction("Cancel move", "skein service move --cancel shop_db");
-    await user.waitForText("the move was canceled");
+    await page.locator(".is-off", { hasText: "The move to m1 was canceled" }).waitFor();
     expect(findTaskNode()).toBe("w1");
     await startMove("w2");
     storage.finishMove("shop_db", "w1", "w2");
@@ -185,7 +185,7 @@ describe("volumes", () => {
     await user.press("Recover from backup");
     await field("Node").selectOption("w2");
     await dialog().getByText("The backup is restored into shop_data on w2.").waitFor();
-    await dialog().getByText("The data on w1 is abandoned").waitFor();
+    await dialog().getByText("The data on w1 is kept as an old copy").waitFor();
     await field("The failed node is powered off").check();
     await submit(`skein service recover --from-backup --backup ${id} --node=w2 shop_db`);
     storage.simulation.wait(60_000);
@@ -247,11 +247,11 @@ describe("backups", () => {
     const tasks = storage.rows.tasksOfService(id).map((task) => [task.id, task.desiredState]);
     await open("/volumes/shop_data");
     await user.press("Set up backups");
-    await dialog().getByText("The next deploy of the stack shop overwrites").waitFor();
+    await dialog().getByText("To keep these settings in the next deploy of the stack shop").waitFor();
     await field("Target").selectOption("offsite");
     await field("Schedule").fill("sometimes");
     await user.press("Save");
-    await dialog().getByRole("alert").getByText("skein.backup.schedule").waitFor();
+    await dialog().getByRole("alert").getByText("sometimes").waitFor();
     expect(storage.service("shop_db").specVersion).toBe(specVersion);
     await field("Schedule").fill("0 3 * * *");
     await field("Consistency mode").selectOption("command");
@@ -451,6 +451,7 @@ describe("all storage pages", () => {
     }
     expect([...buttons].sort()).toEqual([
       "Actions for app:1",
+      expect.stringMatching(/^Actions for backup /),
       "Actions for shop_db",
       "Back up now",
       "Backup settings",
@@ -460,6 +461,7 @@ describe("all storage pages", () => {
       "Remove",
       "Restart",
       "Restore",
+      "Set up a standby copy",
       "Stop",
       "Use another service's backup",
       "Verify",

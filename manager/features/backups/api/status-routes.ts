@@ -1,7 +1,13 @@
 import type { Instant } from "../../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import type { Problem } from "../../../../model/api/live.ts";
-import type { BackupCondition, BackupList, BackupStatus, RunSummary } from "../../../../model/backup/api.ts";
+import type {
+  BackupCondition,
+  BackupList,
+  BackupStatus,
+  BackupSummary,
+  RunSummary,
+} from "../../../../model/backup/api.ts";
 import { findBackupTarget } from "../../../../model/backup/coverage.ts";
 import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
 import { defaultRetention, formatRetention } from "../../../../model/backup/retention.ts";
@@ -111,6 +117,7 @@ const conditions: readonly (readonly [string, BackupCondition])[] = [
 function describeSchedule(view: View, schedule: BackupSchedule | undefined, problems: readonly Problem[]) {
   return {
     BackedUpVolumes: [...new Set(Object.values(schedule?.slots ?? {}).flatMap(({ volumes = [] }) => volumes))],
+    LastGoodAtByVolume: schedule && getVolumeBackupTimes(schedule),
     NextRunAt: formatTime(schedule?.due.backup?.at),
     LastGoodAt: formatTime(schedule && getOldestReplicaTime(schedule, "lastGoodAt")),
     LastVerifiedAt: formatTime(schedule && getOldestReplicaTime(schedule, "lastVerifiedAt")),
@@ -118,6 +125,13 @@ function describeSchedule(view: View, schedule: BackupSchedule | undefined, prob
     Condition: conditions.find(([prefix]) => problems.some(({ id }) => id.startsWith(prefix)))?.[1],
     Problems: problems.map(({ title, cause }) => `${title}: ${cause}`),
   };
+}
+
+function getVolumeBackupTimes({ slots }: BackupSchedule): Readonly<Record<string, string>> {
+  const entries = Object.values(slots).flatMap(({ volumes = [], lastGoodAt }) =>
+    lastGoodAt === undefined ? [] : volumes.map((name) => [name, new Date(lastGoodAt).toISOString()] as const),
+  );
+  return Object.fromEntries(entries);
 }
 
 async function listRuns(rows: ReadBackend, { query }: Call): Promise<ApiResponse> {
@@ -197,7 +211,8 @@ async function listTarget(manager: ManagerBackend, { query, caller, signal }: Ca
       ? await listClusterBackups(manager, findTarget(view, targetName ?? ""), signal)
       : await listBackupsOf(manager, { key, targetName }, { caller, signal });
   if (listing.backups.length === 0) rejectMissingBackups(view, listing, key);
-  const Backups = listing.backups.map((backup) => toBackupSummary(view, backup, listing));
+  const runs = new Map([...view.backupRuns()].map((run) => [run.id, run]));
+  const Backups = listing.backups.map((backup) => addRunResult(runs, toBackupSummary(view, backup, listing)));
   const Warnings = [
     describeUnreadNodes(view, listing) ?? describeMissingBackups(view, listing, key),
     (key !== undefined && Backups.length === 0 && describeOtherTargets(view, key, listing.target.id)) || [],
@@ -205,6 +220,13 @@ async function listTarget(manager: ManagerBackend, { query, caller, signal }: Ca
   ].flat();
   const preview = prune !== null && { Expired: previewPrune(manager, listing, key, prune === "recent") };
   return { Backups, ...preview, Warnings };
+}
+
+/** The warning about a local directory is left out, because it describes the target and not the backup. */
+function addRunResult(runs: ReadonlyMap<string, BackupRun>, backup: BackupSummary): BackupSummary {
+  const { bytes, warnings = [], localWarning } = runs.get(backup.ID) ?? {};
+  const Warnings = warnings.filter((warning) => warning !== localWarning);
+  return { ...backup, ...(bytes !== undefined && { Bytes: bytes }), ...(Warnings.length > 0 && { Warnings }) };
 }
 
 /** Returns the IDs of the backups that a prune would remove now. */
@@ -310,6 +332,8 @@ function toRunSummary(view: View, run: BackupRun): RunSummary {
     Error: run.error,
     Warnings: run.warnings,
     Service: run.service?.name,
+    Stack: run.service?.stack,
+    Volumes: run.volumes,
     Slot: usesPrimary ? 0 : run.slot,
     Target: run.target,
     Hostname: run.hostname,

@@ -12,6 +12,7 @@ import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } 
 import type { LocalRoute } from "../../../api/local-route.ts";
 import { findNode, findService } from "../../../api/rows.ts";
 import { getSlotVolumes, listVolumeSlots, locateSlotData } from "../../../volume/slot-data.ts";
+import { moveCanceled } from "../canceled.ts";
 import { findNodeProblem, type QueryNode } from "../io/node-checks.ts";
 import { respondWithEffects } from "./copy-routes.ts";
 
@@ -81,6 +82,7 @@ async function getMove(manager: ManagerBackend, { params, signal }: Call): Promi
     StoppedAt: formatOptionalRfc3339(move.stoppedAt),
     EndedAt: running ? undefined : formatOptionalRfc3339(result?.endedAt),
     Error: returnOf?.error ?? result?.error,
+    IsCanceled: !running && result?.error === moveCanceled ? true : undefined,
     KeptVolumes: result?.state === "completed" ? result.keptVolumes : undefined,
     Progress: isMoveActive(running) ? await requestProgress(manager, running, signal) : undefined,
   });

@@ -79,7 +79,17 @@ export async function listStackPages({ name }: Stack): Promise<readonly PageCont
     {
       path: `/volumes/${name}_data`,
       view: volumeTabs,
-      deploy: ["Move", "Back up now", "Use another service's backup", "Backup settings", "Verify", "Restore"],
+      deploy: [
+        "Move",
+        "Back up now",
+        "Use another service's backup",
+        "Backup settings",
+        "Verify",
+        "Restore",
+        "Download",
+        "Set up a standby copy",
+      ],
+      admin: ["Download this copy"],
     },
     { path: `/volumes/${name}_data/runs`, view: volumeTabs, deploy: ["Move", "Back up now"] },
     { path: `/networks/${name}_default`, deploy: ["Remove"] },

@@ -49,3 +49,10 @@ export function applyLabelChanges(labels: Labels, changes: LabelChanges): Labels
   const entries = [...new Map([...Object.entries(labels), ...changes])];
   return Object.fromEntries(entries.flatMap(([label, value]) => (value === undefined ? [] : [[label, value]])));
 }
+
+/** Returns the flags of `skein service update` that make these changes. */
+export function formatLabelChanges(changes: LabelChanges): readonly string[] {
+  return changes.flatMap(([label, value]) =>
+    value === undefined ? ["--label-rm", label] : ["--label-add", `${label}=${value}`],
+  );
+}

@@ -3,13 +3,14 @@ import type { LiveService } from "../../../../../model/api/live.ts";
 import type { BackupSummary, RunRequest, RunResponse } from "../../../../../model/backup/api.ts";
 import { callApi } from "../../data/api.ts";
 import { getSortedNodes } from "../../data/derive.ts";
-import { describeError } from "../../data/error-text.ts";
+import { describeError, toSentence } from "../../data/error-text.ts";
 import { useCluster } from "../../data/live.ts";
 import { sendChange } from "../../data/refresh.ts";
 import type { FetchState } from "../../data/use-fetch.ts";
 import { ActionDialog } from "../action.tsx";
 import { LoadingOrError } from "../common.tsx";
-import { formatDateTime, formatTimeSpan } from "../format.ts";
+import { formatBytes, formatDateTime, formatTimeSpan } from "../format.ts";
+import { Callout } from "../resource/callout.tsx";
 import { CheckboxField, SelectField } from "../ui/form.tsx";
 import { formatCommand } from "../volume/shared.tsx";
 import { getBackupSlot } from "./run-actions.tsx";
@@ -24,6 +25,8 @@ interface RestoreDialogProps {
   readonly backups: readonly BackupSummary[];
   /** The reasons why `backups` may be incomplete. */
   readonly warnings?: readonly string[];
+  /** Set if the backups are not in the service's own target. */
+  readonly target?: string | undefined;
   readonly initialId: string;
   readonly onClose: () => void;
 }
@@ -33,12 +36,14 @@ export function RestoreDialog({
   service,
   backups,
   warnings = [],
+  target,
   initialId,
   onClose,
 }: RestoreDialogProps): ReactNode {
   const [backupId, setBackupId] = useState(initialId);
   const [nodeId, setNodeId] = useState("");
   const [isNodeOff, setNodeOff] = useState(false);
+  const [skipsBackup, setSkipsBackup] = useState(false);
   const nodes = getSortedNodes(useCluster()).filter(
     ({ state, availability }) => state === "ready" && availability === "active",
   );
@@ -49,6 +54,8 @@ export function RestoreDialog({
   const request: RunRequest = {
     Backup: backupId,
     ...(from !== undefined && { From: from }),
+    ...(target !== undefined && { Target: target }),
+    ...(skipsBackup && { SkipBackup: true }),
     ...(slot !== undefined && { Slot: slot }),
     ...(nodeId !== "" && { Node: nodeId }),
   };
@@ -73,6 +80,8 @@ export function RestoreDialog({
         isRecovery ? "service recover --from-backup --backup" : "backup restore --backup",
         backupId,
         from !== undefined && `--from=${from}`,
+        target !== undefined && `--target=${target}`,
+        skipsBackup && "--skip-backup",
         slot !== undefined && `--slot=${slot}`,
         isRecovery && plan && `--node=${plan.Hostname}`,
         service.name,
@@ -103,11 +112,14 @@ export function RestoreDialog({
       ) : (
         <RestoreEffects kind={kind} name={service.name} plan={plan} />
       )}
-      {[...warnings, ...(data?.Warnings ?? [])].map((warning) => (
-        <p key={warning} className="error warning">
-          Warning: {warning}
-        </p>
+      {[...new Set([...warnings, ...(backup?.Warnings ?? []), ...(data?.Warnings ?? [])])].map((warning) => (
+        <Callout key={warning} level="warning">
+          {toSentence(warning)}
+        </Callout>
       ))}
+      {(skipsBackup || plan?.BacksUpFirst) && (
+        <CheckboxField label="Skip the backup of the current data" value={skipsBackup} set={setSkipsBackup} />
+      )}
       {isRecovery && (
         <CheckboxField
           required
@@ -124,7 +136,13 @@ export function RestoreDialog({
 function describeBackup(service: LiveService, backup: BackupSummary): string {
   const slot = getBackupSlot(service, backup);
   const origin = backup.Service === undefined || backup.Service === service.name ? "" : `${backup.Service}, `;
-  return `${formatDateTime(backup.CreatedAt)} (${origin}${slot === undefined ? "" : `replica ${slot}, `}${backup.ID.slice(0, 12)})`;
+  const details = [
+    backup.ID.slice(0, 12),
+    backup.RestorePoint && "restore point",
+    backup.Bytes !== undefined && formatBytes(backup.Bytes),
+    backup.Warnings && "check before use",
+  ];
+  return `${formatDateTime(backup.CreatedAt)} (${origin}${slot === undefined ? "" : `replica ${slot}, `}${details.filter(Boolean).join(", ")})`;
 }
 
 interface RestoreEffectsProps {

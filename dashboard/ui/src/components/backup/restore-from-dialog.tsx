@@ -2,7 +2,7 @@ import { type ReactNode, useState } from "react";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { BackupList, BackupSummary } from "../../../../../model/backup/api.ts";
 import { callApi } from "../../data/api.ts";
-import { describeError } from "../../data/error-text.ts";
+import { describeError, toSentence } from "../../data/error-text.ts";
 import { CommandLine } from "../common.tsx";
 import { Dialog } from "../ui/dialog.tsx";
 import { Form, TextField } from "../ui/form.tsx";
@@ -33,7 +33,7 @@ export function RestoreFromDialog({ service, target, getKind, onClose }: Restore
       const reply = await callApi<BackupList>(`${backupsPath}/snapshots?${query.toString()}`);
       const { Backups: backups, Warnings: warnings } = reply;
       const reason = warnings[0] ?? `Target ${target} has no backups of ${name}.`;
-      setResult(backups.length > 0 ? { backups, warnings } : { error: reason });
+      setResult(backups.length > 0 ? { backups, warnings } : { error: toSentence(reason) });
     } catch (error) {
       setResult({ error: describeError(error) });
     }

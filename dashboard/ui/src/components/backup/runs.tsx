@@ -1,7 +1,8 @@
-import { CircleCheck, CircleX, LoaderCircle } from "lucide-react";
+import { CircleCheck, CircleX, LoaderCircle, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { formatSeconds } from "../../../../../base/duration.ts";
 import type { RunKind, RunState, RunSummary } from "../../../../../model/backup/api.ts";
+import { toSentence } from "../../data/error-text.ts";
 import { useService } from "../../data/lookup.ts";
 import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
 import type { FetchState } from "../../data/use-fetch.ts";
@@ -9,7 +10,7 @@ import { Action } from "../action.tsx";
 import { Badge, type Tone } from "../common.tsx";
 import { formatBytes } from "../format.ts";
 import { Table } from "../table.tsx";
-import { Banner, formatCommand, ServiceLinks, Timestamp, useIsRecent } from "../volume/shared.tsx";
+import { Banner, formatCommand, ServiceLinks, Timestamp, useIsRecent, VolumeLinks } from "../volume/shared.tsx";
 import { backupsPath } from "./status.tsx";
 
 const runKindLabels: Readonly<Record<RunKind, string>> = {
@@ -83,7 +84,7 @@ function RunRow({ run }: { readonly run: RunSummary }): ReactNode {
 
 function describeRun(run: RunSummary): string {
   const { Message = "waiting to start", Bytes, TotalBytes, AddedBytes, DowntimeMs } = run;
-  if (run.State === "failed") return run.Error ?? "";
+  if (run.State === "failed") return toSentence(run.Error ?? "");
   if (isUnfinished(run)) {
     const total = TotalBytes ? ` of ${formatBytes(TotalBytes)}` : "";
     return Bytes ? `${Message} (${formatBytes(Bytes)}${total})` : Message;
@@ -93,7 +94,7 @@ function describeRun(run: RunSummary): string {
     Bytes !== undefined && formatBytes(Bytes),
     AddedBytes !== undefined && `${formatBytes(AddedBytes)} new`,
     DowntimeMs !== undefined && `downtime ${formatSeconds(DowntimeMs)}`,
-    ...(run.Warnings ?? []),
+    ...(run.Warnings ?? []).map(toSentence),
   ];
   return details.filter(Boolean).join(" · ");
 }
@@ -148,11 +149,11 @@ export function RunBanners({
 
 function RunResult({ run }: { readonly run: RunSummary }): ReactNode {
   const { Kind, State, PreviousVolumes = [] } = run;
-  const hasFailed = State === "failed";
+  const [hasFailed, hasWarnings] = [State === "failed", run.Warnings !== undefined];
   return (
     <Banner
-      tone={hasFailed ? "bad" : "good"}
-      icon={hasFailed ? CircleX : CircleCheck}
+      tone={hasFailed ? "bad" : hasWarnings ? "busy" : "good"}
+      icon={hasFailed ? CircleX : hasWarnings ? TriangleAlert : CircleCheck}
       title={`${runKindLabels[Kind]} ${hasFailed ? "failed" : "completed"}`}
     >
       <p>
@@ -160,7 +161,7 @@ function RunResult({ run }: { readonly run: RunSummary }): ReactNode {
       </p>
       {PreviousVolumes.length > 0 && (
         <p className="soft">
-          The previous data is kept on {run.Hostname} in {PreviousVolumes.join(", ")}.
+          The previous data is kept on {run.Hostname} in <VolumeLinks names={PreviousVolumes} />
         </p>
       )}
     </Banner>

@@ -3,12 +3,12 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import type { BackupStatus } from "../../../../../model/backup/api.ts";
+import { toSentence } from "../../data/error-text.ts";
 import { useService } from "../../data/lookup.ts";
-import { getVolumePath } from "../../data/navigation.ts";
 import { Table } from "../table.tsx";
 import { ActionMenu } from "../ui/action-menu.tsx";
 import { EmptyState } from "../ui/layout.tsx";
-import { ServiceLinks, Timestamp } from "../volume/shared.tsx";
+import { ServiceLinks, Timestamp, VolumeLinks } from "../volume/shared.tsx";
 import { findBackupStatus } from "../volume/volumes.ts";
 import { BackUpClusterState, BackUpNow } from "./run-actions.tsx";
 import { LastBackup } from "./status.tsx";
@@ -65,17 +65,7 @@ function ScheduleRow({
   return (
     <tr>
       <th scope="row">{Service === undefined ? "Cluster state" : <ServiceLinks names={[Service]} />}</th>
-      <td>
-        {volumes.size > 0 && (
-          <span className="link-list">
-            {[...volumes].map((name) => (
-              <Link key={name} href={getVolumePath(name)}>
-                {name}
-              </Link>
-            ))}
-          </span>
-        )}
-      </td>
+      <td>{volumes.size > 0 && <VolumeLinks names={[...volumes]} />}</td>
       <td>
         <LastBackup status={status} />
       </td>
@@ -102,7 +92,7 @@ function ScheduleRow({
       </td>
       {Problems.length > 0 && (
         <td className="row-error" colSpan={Object.keys(columns).length}>
-          {Problems.join("\n")}
+          {Problems.map(toSentence).join("\n")}
         </td>
       )}
     </tr>

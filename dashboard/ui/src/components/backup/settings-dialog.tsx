@@ -4,13 +4,15 @@ import type { LiveService } from "../../../../../model/api/live.ts";
 import type { Service } from "../../../../../model/api/responses.ts";
 import type { BackupMode, TargetSummary } from "../../../../../model/backup/api.ts";
 import { dumpPresets } from "../../../../../model/backup/dump-presets.ts";
+import { backupLabel } from "../../../../../model/labels/features/backups.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { ActionDialog } from "../action.tsx";
 import { LoadingOrError } from "../common.tsx";
 import { PausedUpdateWarning, updateService } from "../service/service-update.tsx";
 import { SelectField, TextAreaField, TextField } from "../ui/form.tsx";
 import { formatCommand } from "../volume/shared.tsx";
-import { applyLabelChanges, type BackupSettings, getLabelChanges, readSettings } from "./labels.ts";
+import { describeLabelField } from "./label-field.ts";
+import { applyLabelChanges, type BackupSettings, formatLabelChanges, getLabelChanges, readSettings } from "./labels.ts";
 import { backupModeDescriptions } from "./run-actions.tsx";
 import { backupsPath } from "./status.tsx";
 
@@ -40,9 +42,6 @@ export function BackupSettingsDialog({
   const settings = { ...readSettings(labels), ...edits };
   const isLoaded = inspected !== undefined && targets.data !== undefined;
   const changes = isLoaded ? getLabelChanges(labels, settings) : [];
-  const flags = changes.flatMap(([label, value]) =>
-    value === undefined ? ["--label-rm", label] : ["--label-add", `${label}=${value}`],
-  );
   const run = (signal: AbortSignal): Promise<void> =>
     updateService(service.id, ({ Labels }) => ({ Labels: applyLabelChanges(Labels, changes) }), signal);
   return (
@@ -50,7 +49,7 @@ export function BackupSettingsDialog({
       label="Save"
       title={`Backup settings of ${service.name}`}
       description="Saves the settings as service labels. The tasks are not restarted."
-      command={formatCommand("service update", ...flags, service.name)}
+      command={formatCommand("service update", ...formatLabelChanges(changes), service.name)}
       isSubmitDisabled={changes.length === 0}
       run={run}
       onClose={onClose}
@@ -72,8 +71,8 @@ export function BackupSettingsDialog({
           />
           {service.stack !== "" && (
             <p className="error warning">
-              The next deploy of the stack {service.stack} overwrites these settings, unless you also add them to its
-              compose file under <code>x-skein.backup</code>.
+              To keep these settings in the next deploy of the stack {service.stack}, also add them to its compose file
+              under <code>x-skein.backup</code>.
             </p>
           )}
         </>
@@ -94,6 +93,7 @@ interface SettingFieldsProps {
 function SettingFields({ settings, targets, defaultTarget, update }: SettingFieldsProps): ReactNode {
   const { off, to, mode } = settings;
   const bind = (key: Exclude<keyof BackupSettings, "mode">) => ({
+    ...describeLabelField(backupLabel[key]),
     value: settings[key],
     set: (value: string) => update({ [key]: value }),
   });
@@ -121,18 +121,8 @@ function SettingFields({ settings, targets, defaultTarget, update }: SettingFiel
     <>
       {target}
       <div className="columns">
-        <TextField
-          label="Schedule"
-          {...bind("schedule")}
-          placeholder="@daily"
-          hint="A cron expression, such as 0 3 * * *. Enter off to back up only on request."
-        />
-        <TextField
-          label="Retention"
-          {...bind("keep")}
-          placeholder="7d/4w/6m"
-          hint="7d/4w/6m keeps 7 daily, 4 weekly and 6 monthly backups. Enter all to keep all backups."
-        />
+        <TextField label="Schedule" {...bind("schedule")} />
+        <TextField label="Retention" {...bind("keep")} />
       </div>
       <SelectField
         label="Consistency mode"
@@ -151,54 +141,20 @@ function SettingFields({ settings, targets, defaultTarget, update }: SettingFiel
       )}
       {mode === "command" && settings.dump === "" && (
         <>
-          <TextAreaField
-            rows={2}
-            required
-            label="Dump command"
-            placeholder="pg_dump -U postgres postgres"
-            {...bind("command")}
-            hint="Runs in the task's container, and writes the dump to standard output."
-          />
-          <TextAreaField
-            rows={2}
-            label="Restore command"
-            placeholder="psql -U postgres -v ON_ERROR_STOP=1 postgres"
-            {...bind("restoreCommand")}
-            hint="Reads the dump from standard input. A dump cannot be restored without this command."
-          />
+          <TextAreaField rows={2} required label="Dump command" {...bind("command")} />
+          <TextAreaField rows={2} label="Restore command" {...bind("restoreCommand")} />
         </>
       )}
       <details className="more-settings">
         <summary>More settings</summary>
         <div className="fields">
-          <TextField
-            label="Volumes"
-            placeholder="All volumes of the service"
-            {...bind("volumes")}
-            hint="Volume names, separated by commas."
-          />
-          <TextField label="Time zone" placeholder="UTC" {...bind("timezone")} />
-          <TextField
-            label="Verification schedule"
-            {...bind("verify")}
-            placeholder="@weekly"
-            hint="A cron expression for test restores of the newest backup, or off."
-          />
-          <TextAreaField
-            rows={2}
-            label="Verification command"
-            {...bind("verifyCommand")}
-            hint="Checks the restored data in a scratch container."
-          />
-          {(mode === "pause" || mode === "stop") && (
-            <TextField label="Maximum downtime" placeholder="5m" {...bind("maxDowntime")} />
-          )}
-          <TextField
-            label="Maximum age"
-            {...bind("maxAge")}
-            hint="A duration such as 36h. An alert fires if the last good backup is older than this."
-          />
-          <TextField label="Timeout" placeholder="12h" {...bind("timeout")} />
+          <TextField label="Volumes" {...bind("volumes")} />
+          <TextField label="Time zone" {...bind("timezone")} />
+          <TextField label="Verification schedule" {...bind("verify")} />
+          <TextAreaField rows={2} label="Verification command" {...bind("verifyCommand")} />
+          {(mode === "pause" || mode === "stop") && <TextField label="Maximum downtime" {...bind("maxDowntime")} />}
+          <TextField label="Maximum age" {...bind("maxAge")} />
+          <TextField label="Timeout" {...bind("timeout")} />
         </div>
       </details>
     </>

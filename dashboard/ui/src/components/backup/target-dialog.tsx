@@ -94,6 +94,8 @@ export function TargetDialog({
   const [key, setKey] = useState("");
   const [skipsCheck, setSkipsCheck] = useState(false);
   const [allowsLocal, setAllowsLocal] = useState(target?.AllowLocal === true);
+  const [isDefault, setDefault] = useState(target?.Default === true);
+  const [lostRepository, setLostRepository] = useState("");
   const fields = credentialFields.filter((field) => field.kind === kind);
   const filledFields = fields.filter((field) => credentials[field.name]);
   const keepsCredentials = target?.Kind === kind;
@@ -105,6 +107,8 @@ export function TargetDialog({
     }),
     ...(schedule !== (target?.ClusterSchedule ?? "") && { ClusterSchedule: schedule }),
     ...(schedule !== "" && keep !== (target?.ClusterKeep ?? "") && { ClusterKeep: keep }),
+    ...(!isNew && isDefault !== target.Default && { Default: isDefault }),
+    ...(lostRepository !== "" && { CreateRepository: lostRepository.trim() }),
     // A new URL resets the setting, so it is sent again.
     ...(kind === "directory" &&
       allowsLocal !== (url === target?.URL && target.AllowLocal === true) && { AllowLocal: allowsLocal }),
@@ -114,6 +118,8 @@ export function TargetDialog({
     ...(body.ClusterSchedule === undefined ? [] : ["--cluster-schedule", schedule]),
     ...(body.ClusterKeep === undefined ? [] : ["--cluster-keep", keep]),
     body.AllowLocal !== undefined && `--allow-local=${body.AllowLocal}`,
+    body.Default !== undefined && `--default=${body.Default}`,
+    body.CreateRepository !== undefined && `--create-repository=${body.CreateRepository}`,
     skipsCheck && "--skip-check",
   ];
   const renderCredential = (field: CredentialField): ReactNode => (
@@ -145,7 +151,16 @@ export function TargetDialog({
       onClose={onClose}
     >
       <div className="columns">
-        {isNew && <TextField required label="Name" placeholder="offsite" value={name} set={setName} />}
+        {isNew && (
+          <TextField
+            required
+            label="Name"
+            rejects={/already exists|^Name:|invalid .*name/i}
+            placeholder="offsite"
+            value={name}
+            set={setName}
+          />
+        )}
         <SelectField<TargetKind>
           label="Type"
           value={kind}
@@ -156,6 +171,7 @@ export function TargetDialog({
       <TextField
         required
         label="URL"
+        rejects={/^URL:|^Failed to read the backup target/}
         placeholder={targetKinds[kind].example}
         hint={targetKinds[kind].hint}
         error={
@@ -180,23 +196,42 @@ export function TargetDialog({
       <div className="columns">
         <TextField
           label="Cluster state schedule (optional)"
+          rejects={/^ClusterSchedule/}
           hint="Backs up services, secrets and configs. The first target starts with @daily."
           value={schedule}
           set={setSchedule}
         />
         <TextField
           label="Cluster state retention"
+          rejects={/^ClusterKeep/}
           disabled={schedule === ""}
           hint="The default is 7d/4w/6m. Enter all to keep all backups."
           value={keep}
           set={setKeep}
         />
       </div>
+      {!isNew && (
+        <CheckboxField
+          label="Default target"
+          hint="Receives the backups of all services that name no target."
+          value={isDefault}
+          set={setDefault}
+        />
+      )}
       {isNew && <EncryptionKey value={key} set={setKey} />}
       <details className="more-settings">
         <summary>More settings</summary>
         <div className="fields">
           {fields.filter((field) => !field.isRequired).map(renderCredential)}
+          {!isNew && (
+            <TextField
+              label="Lost repository to create again"
+              hint="A path such as stacks/shop, or all. The next backup starts a new, empty repository there."
+              rejects={/^CreateRepository|^Repository \S+ is not lost|^Failed to check that repository/}
+              value={lostRepository}
+              set={setLostRepository}
+            />
+          )}
           <CheckboxField label="Skip the connection check" value={skipsCheck} set={setSkipsCheck} />
         </div>
       </details>
@@ -214,7 +249,12 @@ function Credential({
   isRequired,
   ...binding
 }: ValueProps & { readonly field: CredentialField; readonly isRequired: boolean }): ReactNode {
-  const props = { label: field.label, required: isRequired, ...binding };
+  const props = {
+    label: field.label,
+    rejects: new RegExp(`^Credentials\\.${field.name}`),
+    required: isRequired,
+    ...binding,
+  };
   if ("isMultiline" in field) return <TextAreaField rows={2} {...props} />;
   return <TextField {...props} {...("file" in field && { type: "password", autoComplete: "new-password" })} />;
 }

@@ -55,7 +55,10 @@ function TargetRow({
     <tr>
       <th scope="row">
         {Name}
-        <span className="cell-note">{targetKinds[Kind].label}</span>
+        <span className="cell-note">
+          {targetKinds[Kind].label}
+          {target.Default && " · default"}
+        </span>
       </th>
       <td>
         <code>{URL}</code>

@@ -81,7 +81,8 @@ export function RemoveNodeAction({ node }: { readonly node: LiveNode }): ReactNo
   const [isForced, setForced] = useState(false);
   const isManager = node.role === "manager" || node.isManager;
   const needsForce = node.state !== "down" && node.state !== "disconnected";
-  const shouldForce = needsForce && isForced;
+  // For a node that is down, `force` skips only the check for data. The managers still ask to accept each loss.
+  const shouldForce = isForced || !needsForce;
   const remove = async (signal: AbortSignal): Promise<void> => {
     await callApi(`/nodes/${node.id}${shouldForce ? "?force=1" : ""}`, { method: "DELETE", signal });
     navigate("/nodes");
@@ -131,7 +132,7 @@ function VolumeWarning({ id }: { readonly id: string }): ReactNode {
   if (data.length === 0) return undefined;
   const names = data.slice(0, maxVisibleVolumes).map(({ Name }) => Name);
   return (
-    <Callout level="warning">
+    <Callout level="blocked">
       The data of these volumes becomes unavailable: {names.join(", ")}
       {data.length > names.length && ` and ${data.length - names.length} more`}. Tasks that need the data wait until the
       host joins again.

@@ -108,6 +108,7 @@ function EditSettings({ settings }: { readonly settings: IngressResponse }): Rea
       <TextAreaField
         rows={2}
         label="Trusted proxies"
+        rejects={/trusted ?prox/i}
         hint="The addresses or subnets of a CDN or load balancer in front of the cluster, one per line."
         value={proxyText ?? settings.TrustedProxies.join("\n")}
         set={setProxyText}
@@ -134,7 +135,11 @@ function SettingFields({
 }): ReactNode {
   const secretNames = [...useCluster().tables.secret.values()].map(({ name }) => name).sort(compare);
   const secrets = [{ value: "", label: "None" }, ...secretNames];
-  const bind = (name: Setting) => ({ value: values[name], set: (value: string) => update({ [name]: value }) });
+  const bind = (name: Setting) => ({
+    rejects: new RegExp(`^${name}\\b`),
+    value: values[name],
+    set: (value: string) => update({ [name]: value }),
+  });
   const setProvider = (DnsProvider: string): void =>
     update({
       DnsProvider,

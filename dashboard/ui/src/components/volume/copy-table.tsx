@@ -1,31 +1,34 @@
-import { Ban, Check } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
-import { sendChange } from "../../data/refresh.ts";
-import { Action } from "../action.tsx";
+import { formatTimeSpan } from "../format.ts";
 import { Table } from "../table.tsx";
 import { ActionMenu } from "../ui/action-menu.tsx";
-import { formatCommand, HostLink, Timestamp } from "./shared.tsx";
+import { CopyActions } from "./copy-actions.tsx";
+import { HostLink, Timestamp } from "./shared.tsx";
+import { KeptCopyActions, StandbyState, type StandbyVolume } from "./standby-copies.tsx";
 import { CopyState, VolumeSize } from "./volume-table.tsx";
-import { getCopyKey, needsChoice, volumesPath } from "./volumes.ts";
+import { getCopyKey } from "./volumes.ts";
 
-/** Lists each node's copy of one volume. */
-export function CopyTable({
-  copies,
-  isMeasuring,
-}: {
+interface CopyTableProps {
   readonly copies: readonly VolumeCopy[];
+  readonly standbys: readonly StandbyVolume[];
   readonly isMeasuring: boolean;
-}): ReactNode {
-  const renderRow = (copy: VolumeCopy): ReactNode => (
+}
+
+/** Lists each node's copy of one volume, and then its standby copies. */
+export function CopyTable({ copies, standbys, isMeasuring }: CopyTableProps): ReactNode {
+  const renderCopy = (copy: VolumeCopy): ReactNode => (
     <tr key={getCopyKey(copy)}>
       <th scope="row">
         <HostLink id={copy.NodeID} hostname={copy.Hostname} />
       </th>
       <td>
         <CopyState copy={copy} />
+        {!isCurrentCopy(copy) && copy.State !== "reserved" && copy.AgeSeconds !== undefined && (
+          <span className="cell-note">unused for {formatTimeSpan(copy.AgeSeconds * 1_000)}</span>
+        )}
         {copy.ExpiresAt !== undefined && (
           <span className="cell-note">
             will be deleted <Timestamp at={copy.ExpiresAt} />
@@ -40,13 +43,39 @@ export function CopyTable({
       </td>
       <td className="actions">
         <ActionMenu label={`Actions for the copy on ${copy.Hostname}`}>
-          <CopyActions copy={copy} others={copies.filter((other) => other !== copy && isCurrentCopy(other))} />
+          <CopyActions copy={copy} copies={copies} />
         </ActionMenu>
       </td>
     </tr>
   );
+  const renderStandby = (copy: StandbyVolume): ReactNode => (
+    <tr key={`${copy.ID} ${copy.NodeID}`}>
+      <th scope="row">
+        <HostLink id={copy.NodeID} hostname={copy.Hostname} />
+      </th>
+      <td>
+        <StandbyState copy={copy} />
+      </td>
+      <td />
+      <td className="soft">no task</td>
+      <td className="actions">
+        {copy.Kind === "kept" && (
+          <ActionMenu label={`Actions for the kept copy on ${copy.Hostname}`}>
+            <KeptCopyActions copy={copy} />
+          </ActionMenu>
+        )}
+      </td>
+    </tr>
+  );
   const columns = { Node: "2fr", Status: "2.5fr", Size: "7rem", "Mounted by": "4fr", Actions: "5rem" };
-  return <Table columns={columns} rows={copies} renderRow={renderRow} empty="No node has this volume." />;
+  return (
+    <Table
+      columns={columns}
+      rows={[...copies, ...standbys]}
+      renderRow={(copy) => ("Kind" in copy ? renderStandby(copy) : renderCopy(copy))}
+      empty="No node has this volume."
+    />
+  );
 }
 
 function Mounts({ copy: { Tasks, Containers = [] } }: { readonly copy: VolumeCopy }): ReactNode {
@@ -64,50 +93,5 @@ function Mounts({ copy: { Tasks, Containers = [] } }: { readonly copy: VolumeCop
         </Link>
       ))}
     </span>
-  );
-}
-
-/** `others` are the volume's other current copies. */
-function CopyActions({
-  copy,
-  others,
-}: {
-  readonly copy: VolumeCopy;
-  readonly others: readonly VolumeCopy[];
-}): ReactNode {
-  const { Name, NodeID, Hostname, Availability, Content } = copy;
-  if (copy.State === "reserved" || Content === "remote") return undefined;
-  const path = `${volumesPath}/${encodeURIComponent(Name)}`;
-  // Use the ID for an unavailable node, because its hostname may now belong to another node.
-  const node = Availability === "available" ? Hostname : NodeID;
-  const isEmpty = Content !== "data";
-  const abandonedDataNote =
-    others.length === 0 ? "" : ` The data on ${others.map((other) => other.Hostname).join(", ")} is abandoned.`;
-  const isInUse = copy.Tasks.length > 0 && Availability === "available";
-  return (
-    <>
-      {Availability === "available" && (others.length > 0 || !isCurrentCopy(copy) || needsChoice(copy)) && (
-        <Action
-          requiresAdmin
-          variant="danger"
-          label="Use this copy"
-          icon={Check}
-          description={`New tasks mount the ${isEmpty ? "empty " : ""}copy of ${Name} on ${Hostname}.${abandonedDataNote} The service loses any changes that are not in this copy. No files are deleted.`}
-          command={formatCommand("volume use", Name, "--node", node, isEmpty && "--empty")}
-          run={(signal) => sendChange(`${path}/use?node=${NodeID}&empty=${isEmpty}`, { signal })}
-        />
-      )}
-      {isCurrentCopy(copy) && !isInUse && (
-        <Action
-          requiresAdmin
-          variant="danger"
-          label="Abandon this copy"
-          icon={Ban}
-          description={`The scheduler ignores the data of ${Name} on ${Hostname} from now on. ${others.length === 0 ? "There is no other current copy, so the next task starts with an empty volume. " : ""}No files are deleted.`}
-          command={formatCommand("volume forget", Name, "--node", node)}
-          run={(signal) => sendChange(`${path}/forget?node=${NodeID}`, { signal })}
-        />
-      )}
-    </>
   );
 }

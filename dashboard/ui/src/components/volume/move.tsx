@@ -1,28 +1,19 @@
-import { ArrowRightLeft, CircleCheck, CircleX, LoaderCircle } from "lucide-react";
+import { ArrowRightLeft, LoaderCircle } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { formatSeconds, formatWaitTime } from "../../../../../base/duration.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { ServiceMove, VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import { getSortedNodes } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
-import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
+import { sendChange } from "../../data/refresh.ts";
 import { Action } from "../action.tsx";
 import { formatBytes } from "../format.ts";
 import { NumberField, SelectField } from "../ui/form.tsx";
-import { Banner, formatCommand, useIsRecent } from "./shared.tsx";
+import { Banner, formatCommand } from "./shared.tsx";
 import { isOutdatedCopy } from "./volumes.ts";
 
-function getMovePath({ id }: LiveService): string {
+export function getMovePath({ id }: LiveService): string {
   return `/skein/v1/services/${id}/move`;
-}
-
-export function isMoving(move: ServiceMove | undefined): boolean {
-  return move !== undefined && move.State !== "completed" && move.State !== "failed";
-}
-
-/** Polls the service's current or last move. The request fails with status 404 if the service was never moved. */
-export function useMove(service: LiveService): ServiceMove | undefined {
-  return useRefreshingFetch<ServiceMove>(getMovePath(service), { isActive: isMoving }).data;
 }
 
 /** `sources` are the volume's current copies. */
@@ -70,7 +61,15 @@ export function MoveAction({
       run={(signal) => sendChange(`${getMovePath(service)}?${query.toString()}`, { signal })}
     >
       {hasReplicas && (
-        <NumberField required min={1} label="Replica" hint={locations.join(" ")} value={slot} set={setSlot} />
+        <NumberField
+          required
+          min={1}
+          label="Replica"
+          rejects={/\b(?:slot|replica) \d/i}
+          hint={locations.join(" ")}
+          value={slot}
+          set={setSlot}
+        />
       )}
       {target === undefined ? (
         <p className="error warning">No other node is ready and active. Add a node, or activate an existing node.</p>
@@ -94,8 +93,7 @@ export function MoveAction({
   );
 }
 
-/** Shows the progress of a move, or its result for a few minutes. */
-export function MoveBanner({
+export function MoveProgress({
   service,
   move,
 }: {
@@ -103,28 +101,6 @@ export function MoveBanner({
   readonly move: ServiceMove;
 }): ReactNode {
   const { From, To = "another node", State, Progress } = move;
-  const isRecent = useIsRecent(move.EndedAt);
-  if (State === "failed")
-    return (
-      isRecent && (
-        <Banner tone="bad" icon={CircleX} title={`Move to ${To} failed`}>
-          <p>{move.Error}</p>
-          <p className="soft">The data stays on {From}.</p>
-        </Banner>
-      )
-    );
-  if (State === "completed")
-    return (
-      isRecent && (
-        <Banner tone="good" icon={CircleCheck} title={`Moved from ${From} to ${To}`}>
-          {move.KeptVolumes && (
-            <p className="soft">
-              The earlier data on {To} is kept in {move.KeptVolumes.join(", ")}.
-            </p>
-          )}
-        </Banner>
-      )
-    );
   const cancel = (
     <Action
       label="Cancel move"

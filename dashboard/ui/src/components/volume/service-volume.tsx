@@ -1,12 +1,13 @@
-import { LifeBuoy, TriangleAlert } from "lucide-react";
+import { LifeBuoy } from "lucide-react";
 import type { ReactNode } from "react";
 import type { LiveService } from "../../../../../model/api/live.ts";
-import type { BackupList, BackupStatus, BackupSummary, RunSummary } from "../../../../../model/backup/api.ts";
+import type { StandbyStatus } from "../../../../../model/api/volume-responses.ts";
+import type { BackupStatus, BackupSummary, RunSummary } from "../../../../../model/backup/api.ts";
 import { useCluster } from "../../data/live.ts";
 import { getVolumePath } from "../../data/navigation.ts";
 import { useRefreshingFetch } from "../../data/refresh.ts";
-import { useFetch } from "../../data/use-fetch.ts";
 import { BackupListCard, BackupSetupCard } from "../backup/backup-list.tsx";
+import { type RestoreOptions, useBackups } from "../backup/backup-table.tsx";
 import { RestoreDialog, type RestoreKind } from "../backup/restore-dialog.tsx";
 import { BackUpNow } from "../backup/run-actions.tsx";
 import { getRunsVersion, RunBanners, RunTable, useRuns } from "../backup/runs.tsx";
@@ -14,11 +15,12 @@ import { backupsPath, LastBackup } from "../backup/status.tsx";
 import { LoadingOrError } from "../common.tsx";
 import { Tabs } from "../tabs.tsx";
 import { DialogButton } from "../ui/dialog-button.tsx";
-import { isMoving, MoveAction, MoveBanner, useMove } from "./move.tsx";
-import { Banner, RequestErrors } from "./shared.tsx";
-import { StandbyBanners, useStandbys } from "./standby.tsx";
+import { MoveAction } from "./move.tsx";
+import { isUnfinished, RelocationBanner, useRelocation } from "./relocation.tsx";
+import { RequestErrors } from "./shared.tsx";
+import { FailoverAction, StandbyCard, useStandbys } from "./standby.tsx";
 import { type Copies, UnavailableBanner, VolumeHeader, VolumeSummary } from "./volume-layout.tsx";
-import { findBackupStatus, isCurrentCopy, isUnavailableCopy } from "./volumes.ts";
+import { findBackupStatus, getCopyKey, isCurrentCopy, isUnavailableCopy } from "./volumes.ts";
 
 interface ServiceVolumeProps {
   readonly copies: Copies;
@@ -34,9 +36,9 @@ interface ServiceVolumeProps {
 export function ServiceVolume({ copies, service, initialStatuses, tab, children }: ServiceVolumeProps): ReactNode {
   const [{ Name }] = copies;
   const runs = useRuns(service.id);
-  const move = useMove(service);
   const standbys = useStandbys(service, copies);
-  const hasStandby = standbys.some(({ Copy }) => Copy !== undefined);
+  const copiesVersion = copies.map((copy) => `${getCopyKey(copy)} ${copy.State}`).join();
+  const { relocation, isLoading } = useRelocation(service, copiesVersion);
   const version = getRunsVersion(runs.data);
   const polledStatuses = useRefreshingFetch<readonly BackupStatus[]>(backupsPath, { version });
   const statuses = polledStatuses.data ?? initialStatuses;
@@ -47,12 +49,21 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
   // the failure banner.
   const isLost = !isAvailable && copies.some(isUnavailableCopy);
   const shownRuns = runs.data?.filter(({ State }) => !isLost || State !== "complete") ?? [];
-  const showsMove = move?.Volumes.includes(Name) === true && !(isLost && move.State === "completed");
-  const hasProblems = status !== undefined && status.Problems.length > 0;
+  // A failover names no volumes, but it covers those of its replica's standby copy.
+  const isAffected =
+    relocation?.kind === "move"
+      ? relocation.Volumes.includes(Name)
+      : standbys.data?.some(({ Slot }) => Slot === relocation?.Slot) || service.replicas === 1;
+  const showsRelocation = relocation !== undefined && isAffected && !(isLost && relocation.State === "completed");
+  const isIdle = !isLoading && (relocation === undefined || !isUnfinished(relocation));
+  const errors = [runs.error, polledStatuses.error, standbys.error];
+  const loaded = runs.data && standbys.data && { runs: runs.data, standbys: standbys.data };
   return (
     <>
       <VolumeHeader copies={copies}>
-        {isAvailable && !isMoving(move) && <MoveAction service={service} sources={sources} />}
+        {isIdle &&
+          standbys.data?.map((standby) => <FailoverAction key={standby.Slot} service={service} status={standby} />)}
+        {isAvailable && isIdle && <MoveAction service={service} sources={sources} />}
         {isAvailable && status !== undefined && (
           <BackUpNow service={service} target={status.Target} mode={status.Mode} variant="primary" />
         )}
@@ -60,62 +71,56 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
       <Tabs base={getVolumePath(Name)} current={tab} names={{ summary: "Summary", runs: "Backup runs" }} />
       <div className="storage-page">
         {children}
-        <RequestErrors errors={[runs.error, polledStatuses.error]} />
-        {showsMove && <MoveBanner service={service} move={move} />}
-        <StandbyBanners service={service} statuses={standbys} />
+        <RequestErrors errors={errors} />
+        {showsRelocation && <RelocationBanner service={service} relocation={relocation} />}
         <RunBanners runs={shownRuns} problems={status?.Problems ?? []} />
-        {hasProblems && (
-          <Banner
-            tone={status.Condition === "prune-failed" || status.Condition === "local" ? "busy" : "bad"}
-            icon={TriangleAlert}
-            title="The backups need attention"
-          >
-            <p>{status.Problems.join("\n")}</p>
-          </Banner>
+        {loaded === undefined && !errors.some(Boolean) && <LoadingOrError />}
+        {loaded !== undefined && tab === "runs" && (
+          <RunTable runs={loaded.runs} empty={`${service.name} has no recent backup runs.`} />
         )}
-        {runs.data === undefined && runs.error === "" && <LoadingOrError />}
-        {runs.data !== undefined && tab === "runs" && (
-          <RunTable runs={runs.data} empty={`${service.name} has no recent backup runs.`} />
-        )}
-        {runs.data !== undefined && tab !== "runs" && status !== undefined && (
-          <SummaryWithBackups
-            copies={copies}
-            service={service}
-            status={status}
-            runs={runs.data}
-            hasStandby={hasStandby}
+        {loaded !== undefined && tab !== "runs" && (
+          <Summary
+            {...{ copies, service, status, isIdle, ...loaded }}
+            isExcluded={statuses.some(({ Service }) => Service === service.name)}
           />
-        )}
-        {runs.data !== undefined && tab !== "runs" && status === undefined && (
-          <>
-            <UnavailableBanner copies={copies} hasStandby={hasStandby} />
-            <VolumeSummary copies={copies} version={version} lastBackup={<LastBackup status={undefined} />}>
-              <BackupSetupCard
-                service={service}
-                isExcluded={statuses.some(({ Service }) => Service === service.name)}
-              />
-            </VolumeSummary>
-          </>
         )}
       </div>
     </>
   );
 }
 
-interface SummaryWithBackupsProps extends Pick<ServiceVolumeProps, "copies" | "service"> {
-  readonly status: BackupStatus;
+interface SummaryProps extends Pick<ServiceVolumeProps, "copies" | "service"> {
+  readonly status: BackupStatus | undefined;
   readonly runs: readonly RunSummary[];
-  readonly hasStandby: boolean;
+  readonly standbys: readonly StandbyStatus[];
+  readonly isExcluded: boolean;
+  /** False while a move or a failover is in progress. */
+  readonly isIdle: boolean;
 }
 
-function SummaryWithBackups({ copies, service, status, runs, hasStandby }: SummaryWithBackupsProps): ReactNode {
+function Summary(props: SummaryProps): ReactNode {
+  const { copies, service, status, runs, standbys, isExcluded, isIdle } = props;
+  const lastRun = runs.find(
+    ({ Kind, State, Volumes }) => Kind === "backup" && State === "complete" && Volumes?.includes(copies[0].Name),
+  );
+  if (status !== undefined || lastRun !== undefined || standbys.length > 0)
+    return <SummaryWithBackups {...props} target={status === undefined ? lastRun?.Target : undefined} />;
+  return (
+    <>
+      {isIdle && <UnavailableBanner copies={copies} />}
+      <VolumeSummary copies={copies} version={getRunsVersion(runs)} lastBackup={<LastBackup status={undefined} />}>
+        <BackupSetupCard service={service} isExcluded={isExcluded} />
+        <StandbyCard service={service} statuses={standbys} />
+      </VolumeSummary>
+    </>
+  );
+}
+
+function SummaryWithBackups(props: SummaryProps & Pick<RestoreOptions, "target">): ReactNode {
+  const { copies, service, status, runs, standbys, target, isIdle } = props;
   const { tables } = useCluster();
   const version = getRunsVersion(runs);
-  // Listing the backups starts restic on a node, so the list is fetched again only when a run has ended.
-  const query = new URLSearchParams({ service: service.id, target: status.Target, warnings: "true" });
-  const reply = useFetch<BackupList>(`${backupsPath}/snapshots?${query.toString()}`, version);
-  const list = reply.data;
-  const backups = { ...reply, data: list?.Backups };
+  const list = useBackups(service.id, target, version);
   const getKind = ({ Slot }: BackupSummary): RestoreKind => {
     if (!copies.some(isUnavailableCopy)) return "restore";
     // A replica needs only a restore if its task uses an available copy of the volume. Any other replica needs a
@@ -123,21 +128,23 @@ function SummaryWithBackups({ copies, service, status, runs, hasStandby }: Summa
     const tasks = copies.flatMap(({ Availability, Tasks }) => (Availability === "available" ? Tasks : []));
     return tasks.some(({ ID }) => tables.task.get(ID)?.slot === Slot) ? "restore" : "recover";
   };
-  const recoverableBackups = backups.data?.filter((backup) => getKind(backup) === "recover") ?? [];
+  const recoverableBackups = list.data?.Backups.filter((backup) => getKind(backup) === "recover") ?? [];
   const recoverButton = recoverableBackups[0] && (
-    <RecoverButton service={service} backups={recoverableBackups} initialId={recoverableBackups[0].ID} />
+    <RecoverButton
+      service={service}
+      target={target}
+      backups={recoverableBackups}
+      initialId={recoverableBackups[0].ID}
+    />
   );
   return (
     <>
-      <UnavailableBanner copies={copies} hasStandby={hasStandby} recover={recoverButton} />
+      {isIdle && (
+        <UnavailableBanner copies={copies} hasStandby={standbys.some(({ Copy }) => Copy)} recover={recoverButton} />
+      )}
       <VolumeSummary copies={copies} version={version} lastBackup={<LastBackup status={status} />}>
-        <BackupListCard
-          service={service}
-          status={status}
-          backups={backups}
-          warnings={list?.Warnings ?? []}
-          getKind={getKind}
-        />
+        <BackupListCard status={status} list={list} restore={{ service, target, getKind }} />
+        <StandbyCard service={service} statuses={standbys} />
       </VolumeSummary>
     </>
   );
@@ -146,6 +153,7 @@ function SummaryWithBackups({ copies, service, status, runs, hasStandby }: Summa
 function RecoverButton(props: {
   readonly service: LiveService;
   readonly backups: readonly BackupSummary[];
+  readonly target: string | undefined;
   readonly initialId: string;
 }): ReactNode {
   return (

@@ -3,8 +3,9 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { useClusterSelector } from "../../data/live.ts";
 import { useNode, useService } from "../../data/lookup.ts";
-import { getNodePath, getServicePath } from "../../data/navigation.ts";
+import { getNodePath, getServicePath, getVolumePath } from "../../data/navigation.ts";
 import { useRelativeTime } from "../../data/time.ts";
+import type { Tone } from "../common.tsx";
 import { quoteShellArgument } from "../format.ts";
 import "./storage.css";
 
@@ -52,6 +53,18 @@ function ServiceName({ name }: { readonly name: string }): ReactNode {
   return service === undefined ? <span>{name}</span> : <Link href={getServicePath(service)}>{name}</Link>;
 }
 
+export function VolumeLinks({ names }: { readonly names: readonly string[] }): ReactNode {
+  return (
+    <span className="link-list">
+      {names.map((name) => (
+        <Link key={name} href={getVolumePath(name)}>
+          {name}
+        </Link>
+      ))}
+    </span>
+  );
+}
+
 /** Links to a node, or shows the last hostname of a node that was removed. */
 export function HostLink({ id, hostname }: { readonly id: string; readonly hostname: string }): ReactNode {
   const node = useNode(id);
@@ -65,7 +78,7 @@ export function RequestErrors({ errors }: { readonly errors: readonly string[] }
 }
 
 interface BannerProps {
-  readonly tone: "good" | "busy" | "bad";
+  readonly tone: Tone;
   readonly icon: LucideIcon;
   readonly title: string;
   readonly actions?: ReactNode;

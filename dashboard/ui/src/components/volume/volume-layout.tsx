@@ -3,13 +3,15 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { isCurrentCopy } from "../../../../../client/volume.ts";
 import type { VolumeCopy, VolumeDetails } from "../../../../../model/api/volume-responses.ts";
+import { toSentence } from "../../data/error-text.ts";
 import { getVolumePath } from "../../data/navigation.ts";
 import { usePolling } from "../../data/use-polling.ts";
-import { CommandLine, DetailList, StackLink } from "../common.tsx";
-import { quoteShellArgument } from "../format.ts";
+import { DetailList, StackLink } from "../common.tsx";
 import { Card, PageHeader } from "../ui/layout.tsx";
+import { RemoveCopy, RevertCopy } from "./copy-actions.tsx";
 import { CopyTable } from "./copy-table.tsx";
-import { Banner, HostLink, ServiceLinks } from "./shared.tsx";
+import { Banner, HostLink, RequestErrors, ServiceLinks } from "./shared.tsx";
+import { useStandbyVolumes } from "./standby-copies.tsx";
 import { CopyState, sizeIntervalMs, VolumeSize } from "./volume-table.tsx";
 import { getCopyKey, getRestoredVolume, isOutdatedCopy, isUnavailableCopy, volumesPath } from "./volumes.ts";
 
@@ -41,9 +43,10 @@ interface VolumeSummaryProps {
 }
 
 export function VolumeSummary({ copies: listed, version = "", lastBackup, children }: VolumeSummaryProps): ReactNode {
-  const [{ Name, Stack = "", Hostname }] = listed;
+  const [{ Name, Stack = "" }] = listed;
   const key = `${version} ${listed.map((copy) => `${getCopyKey(copy)} ${copy.Availability} ${copy.State}`).join()}`;
   const { data, error } = usePolling<VolumeDetails>(`${volumesPath}/${encodeURIComponent(Name)}`, key, sizeIntervalMs);
+  const standbys = useStandbyVolumes(key);
   const isMeasuring = data === undefined && error === "";
   const copies = listed.map((copy): VolumeCopy => {
     const { Size, Containers } = data?.Copies.find(({ NodeID }) => NodeID === copy.NodeID) ?? {};
@@ -74,18 +77,31 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
         />
       </Card>
       {restoredVolumeName !== undefined && (
-        <Card title="Earlier data">
+        <Card
+          title="Earlier data"
+          actions={
+            listed.length === 1 && (
+              <>
+                <RevertCopy copy={listed[0]} original={restoredVolumeName} />
+                <RemoveCopy copy={listed[0]} copies={listed} />
+              </>
+            )
+          }
+        >
           <p>
             This volume holds the data that <Link href={getVolumePath(restoredVolumeName)}>{restoredVolumeName}</Link>{" "}
             had before a restore, a failover or a failed move. It may be the only record of the last writes before that.
-            When you no longer need the data, run this command:
           </p>
-          <CommandLine text={`skein volume rm ${quoteShellArgument(Name)} --node ${quoteShellArgument(Hostname)}`} />
         </Card>
       )}
       {children}
-      <Card title="Copies" description="Each node has its own copy of a volume. The copies are not synchronized.">
-        <CopyTable copies={copies} isMeasuring={isMeasuring} />
+      <Card title="Copies" description="Each node has its own copy of a volume. Only standby copies are refreshed.">
+        <RequestErrors errors={[standbys.error]} />
+        <CopyTable
+          standbys={standbys.data?.filter((copy) => copy.Name === Name) ?? []}
+          copies={copies}
+          isMeasuring={isMeasuring}
+        />
       </Card>
     </>
   );
@@ -141,7 +157,7 @@ export function UnavailableBanner({
         If the data is permanently lost, {new Intl.ListFormat("en", { type: "disjunction" }).format(options)}. An admin
         can choose or abandon a copy under “Copies”.
       </p>
-      {copy.Recovery !== undefined && <p className="soft">With the CLI, newest data first: {copy.Recovery}.</p>}
+      {copy.Recovery !== undefined && <p className="soft">{toSentence(`newest data first: ${copy.Recovery}`)}</p>}
     </Banner>
   );
 }

@@ -9,8 +9,10 @@ import { usePolling } from "../../data/use-polling.ts";
 import { backupsPath, LastBackup } from "../backup/status.tsx";
 import { Badge, LoadingOrError } from "../common.tsx";
 import { formatBytes } from "../format.ts";
+import { ProblemBadge } from "../problem/problems.tsx";
 import { Table } from "../table.tsx";
 import { HostLink, RequestErrors, ServiceLinks } from "./shared.tsx";
+import { StandbyState, type StandbyVolume, useStandbyVolumes } from "./standby-copies.tsx";
 import { findBackupStatus, getCopyKey, getCopyState, isCurrentCopy, volumesPath } from "./volumes.ts";
 
 /** Measuring sizes takes the nodes up to eight seconds, so the sizes are requested separately and rarely. */
@@ -34,23 +36,31 @@ export function VolumeTable({
 }): ReactNode {
   const copies = useRefreshingFetch<readonly VolumeCopy[]>(volumesPath);
   const statuses = useRefreshingFetch<readonly BackupStatus[]>(backupsPath);
+  const standbys = useStandbyVolumes();
   if (copies.data === undefined) return <LoadingOrError error={copies.error} />;
   return (
     <>
-      <RequestErrors errors={[copies.error, statuses.error]} />
-      <VolumeTableWithSizes copies={copies.data} statuses={statuses.data} filter={filter} empty={empty} />
+      <RequestErrors errors={[copies.error, statuses.error, standbys.error]} />
+      <VolumeTableWithSizes
+        copies={copies.data}
+        standbys={standbys.data ?? []}
+        statuses={statuses.data}
+        filter={filter}
+        empty={empty}
+      />
     </>
   );
 }
 
 interface VolumeTableWithSizesProps {
   readonly copies: readonly VolumeCopy[];
+  readonly standbys: readonly StandbyVolume[];
   readonly statuses: readonly BackupStatus[] | undefined;
   readonly filter: (copy: VolumeCopy) => boolean;
   readonly empty: ReactNode;
 }
 
-function VolumeTableWithSizes({ copies, statuses, filter, empty }: VolumeTableWithSizesProps): ReactNode {
+function VolumeTableWithSizes({ copies, standbys, statuses, filter, empty }: VolumeTableWithSizesProps): ReactNode {
   const copiesWithSizes = usePolling<readonly VolumeCopy[]>(
     `${volumesPath}?size=true`,
     `${copies.length}`,
@@ -58,13 +68,13 @@ function VolumeTableWithSizes({ copies, statuses, filter, empty }: VolumeTableWi
   );
   const sizes = new Map(copiesWithSizes.data?.map((copy) => [getCopyKey(copy), copy.Size]));
   const isMeasuring = copiesWithSizes.data === undefined && copiesWithSizes.error === "";
-  const renderRow = (copy: VolumeCopy): ReactNode => (
+  const renderCopy = (copy: VolumeCopy): ReactNode => (
     <tr key={getCopyKey(copy)}>
       <th scope="row">
         <Link href={getVolumePath(copy.Name)}>{copy.Name}</Link>
       </th>
       <td>
-        <CopyState copy={copy} />
+        <CopyState copy={copy} /> {isCurrentCopy(copy) && <ProblemBadge about={{ volume: copy.Name }} />}
       </td>
       <td>
         <HostLink id={copy.NodeID} hostname={copy.Hostname} />
@@ -82,8 +92,32 @@ function VolumeTableWithSizes({ copies, statuses, filter, empty }: VolumeTableWi
       </td>
     </tr>
   );
+  const renderStandby = (copy: StandbyVolume): ReactNode => (
+    <tr key={`${copy.ID} ${copy.NodeID} ${copy.Name}`}>
+      <th scope="row">
+        <Link href={getVolumePath(copy.Name)}>{copy.Name}</Link>
+      </th>
+      <td>
+        <StandbyState copy={copy} />
+      </td>
+      <td>
+        <HostLink id={copy.NodeID} hostname={copy.Hostname} />
+      </td>
+      <td />
+      <td>{copy.ServiceName !== undefined && <ServiceLinks names={[copy.ServiceName]} />}</td>
+      <td />
+    </tr>
+  );
+  const listed = copies.filter(filter).sort(compareCopies);
+  const names = new Set(listed.map(({ Name }) => Name));
+  const rows = [...listed, ...standbys.filter(({ Name }) => names.has(Name))];
   return (
-    <Table columns={columns} rows={copies.filter(filter).sort(compareCopies)} renderRow={renderRow} empty={empty} />
+    <Table
+      columns={columns}
+      rows={rows.sort((left, right) => compare(left.Name, right.Name))}
+      renderRow={(copy) => ("Kind" in copy ? renderStandby(copy) : renderCopy(copy))}
+      empty={empty}
+    />
   );
 }
 

@@ -30,7 +30,7 @@ export function getCopyState(copy: VolumeCopy): readonly ["good" | "busy" | "bad
 
 /**
  * Returns the backup status of the service that backs up this volume. A status with problems takes precedence. The
- * status has no time if the last backup lacks the volume.
+ * status has the time of the last backup that contains the volume.
  */
 export function findBackupStatus(
   { Name, Services }: Pick<VolumeCopy, "Name" | "Services">,
@@ -43,7 +43,8 @@ export function findBackupStatus(
   );
   const complete = matches.filter(({ BackedUpVolumes }) => BackedUpVolumes.includes(Name));
   const status = matches.find(({ Problems }) => Problems.length > 0) ?? complete[0] ?? matches[0];
-  return status === undefined || complete.includes(status) ? status : omit(status, ["LastGoodAt"]);
+  const LastGoodAt = status?.LastGoodAtByVolume?.[Name];
+  return status && { ...omit(status, ["LastGoodAt"]), ...(LastGoodAt !== undefined && { LastGoodAt }) };
 }
 
 /** Whether a templated mount source can expand to this volume name. Each `{{...}}` placeholder matches any text. */

@@ -1,0 +1,220 @@
+import { Ban, Check, Download, RotateCcw, Trash2, Undo2 } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { useLocation } from "wouter";
+import { wait } from "../../../../../base/io/wait.ts";
+import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
+import { isHostPath } from "../../../../../model/volume/data-mount.ts";
+import { ApiResponseError, callApi, fetchFile } from "../../data/api.ts";
+import { downloadFile } from "../../data/download.ts";
+import { useClusterSelector } from "../../data/live.ts";
+import { getVolumePath } from "../../data/navigation.ts";
+import { sendChange } from "../../data/refresh.ts";
+import { useFetch } from "../../data/use-fetch.ts";
+import { Action, ActionDialog } from "../action.tsx";
+import { LoadingOrError } from "../common.tsx";
+import { formatTimeSpan } from "../format.ts";
+import { Callout } from "../resource/callout.tsx";
+import { DialogButton } from "../ui/dialog-button.tsx";
+import { CheckboxField } from "../ui/form.tsx";
+import { formatCommand } from "./shared.tsx";
+import { getRestoredVolume, isCurrentCopy, needsChoice, volumesPath } from "./volumes.ts";
+
+interface CopyProps {
+  readonly copy: VolumeCopy;
+  /** All copies of the volume. */
+  readonly copies: readonly VolumeCopy[];
+}
+
+function getCopyPath({ Name, NodeID }: VolumeCopy, action = ""): string {
+  return `${volumesPath}/${encodeURIComponent(Name)}${action}?node=${NodeID}`;
+}
+
+/** Uses the ID for an unavailable node, because its hostname may now belong to another node. */
+function getNodeArgument({ Availability, Hostname, NodeID }: VolumeCopy): string {
+  return Availability === "available" ? Hostname : NodeID;
+}
+
+/** The menu items for one node's copy of a volume. */
+export function CopyActions({ copy, copies }: CopyProps): ReactNode {
+  const { Name, Hostname, Availability, Content, Services, Tasks } = copy;
+  const mayBeMember = useClusterSelector(({ tables }) =>
+    Tasks.some(({ ID }) => (tables.service.get(tables.task.get(ID)?.service ?? "")?.replicas ?? 0) >= 3),
+  );
+  if (copy.State === "reserved" || Content === "remote") return undefined;
+  const others = copies.filter((other) => other !== copy && isCurrentCopy(other));
+  const isAvailable = Availability === "available";
+  const isInUse = Tasks.length > 0 && isAvailable;
+  const isNeeded = isCurrentCopy(copy) && Services.length > 0;
+  return (
+    <>
+      {isAvailable && (others.length > 0 || !isCurrentCopy(copy) || needsChoice(copy)) && (
+        <UseCopy copy={copy} others={others} />
+      )}
+      {isAvailable && (
+        <Action
+          requiresAdmin
+          label="Download this copy"
+          submitLabel="Download"
+          icon={Download}
+          description={`Saves the files of ${Name} on ${Hostname} as a tar archive.${isInUse ? " A task uses the volume, so files that change during the download may be inconsistent." : ""}`}
+          command={`${formatCommand("volume export", Name, "--node", Hostname)} > volume.tar`}
+          run={async (signal) => downloadFile(`${Name}.tar`, [await fetchFile(getCopyPath(copy, "/export"), signal)])}
+        />
+      )}
+      {isInUse && mayBeMember && copies.length === 1 && (
+        <DialogButton
+          requiresAdmin
+          label="Reset this member"
+          icon={RotateCcw}
+          className="danger"
+          renderDialog={(onClose) => <ResetDialog copy={copy} onClose={onClose} />}
+        />
+      )}
+      {isCurrentCopy(copy) && !isInUse && (
+        <Action
+          requiresAdmin
+          variant="danger"
+          label="Abandon this copy"
+          icon={Ban}
+          description={`The scheduler ignores the data of ${Name} on ${Hostname} from now on. ${others.length === 0 ? "There is no other current copy, so the next task starts with an empty volume. " : ""}No files are deleted.`}
+          command={formatCommand("volume forget", Name, "--node", getNodeArgument(copy))}
+          run={(signal) => sendChange(getCopyPath(copy, "/forget"), { signal })}
+        />
+      )}
+      {isAvailable && !isInUse && !isNeeded && <RemoveCopy copy={copy} copies={copies} />}
+    </>
+  );
+}
+
+function UseCopy({ copy, others }: { readonly copy: VolumeCopy; readonly others: readonly VolumeCopy[] }): ReactNode {
+  const { Name, Hostname, AgeSeconds } = copy;
+  const isEmpty = copy.Content !== "data";
+  const abandonedDataNote =
+    others.length === 0 ? "" : ` The data on ${others.map((other) => other.Hostname).join(", ")} is abandoned.`;
+  return (
+    <Action
+      requiresAdmin
+      variant="danger"
+      label="Use this copy"
+      icon={Check}
+      description={`New tasks mount the ${isEmpty ? "empty " : ""}copy of ${Name} on ${Hostname}.${abandonedDataNote} The service loses any changes that are not in this copy. No files are deleted.`}
+      command={formatCommand("volume use", Name, "--node", Hostname, isEmpty && "--empty")}
+      run={(signal) => sendChange(`${getCopyPath(copy, "/use")}&empty=${isEmpty}`, { signal })}
+    >
+      {!isCurrentCopy(copy) && AgeSeconds !== undefined && (
+        <Callout level="blocked">
+          This is an old copy, and not a standby copy. It has received no writes for at least{" "}
+          <b>{formatTimeSpan(AgeSeconds * 1_000)}</b>.
+        </Callout>
+      )}
+    </Action>
+  );
+}
+
+/** A current copy is abandoned first, which the managers let the user confirm as a loss. */
+export function RemoveCopy({ copy, copies }: CopyProps): ReactNode {
+  const { Name, Hostname } = copy;
+  const [, navigate] = useLocation();
+  // Undefined until the managers have refused the removal, because it could destroy the last usable data.
+  const [isForced, setForced] = useState<boolean>();
+  const isAbandonedFirst = isCurrentCopy(copy) && copy.Content !== "empty" && getRestoredVolume(Name) === undefined;
+  const remove = async (signal: AbortSignal): Promise<void> => {
+    if (isAbandonedFirst) await callApi(getCopyPath(copy, "/forget"), { method: "POST", signal });
+    try {
+      await sendChange(`${getCopyPath(copy)}&force=${isForced === true}`, { method: "DELETE", signal });
+    } catch (error) {
+      if (error instanceof ApiResponseError && error.message.includes("--force")) setForced(false);
+      throw error;
+    }
+    if (copies.length === 1) navigate("/volumes");
+  };
+  const commands = [
+    isAbandonedFirst && formatCommand("volume forget", Name, "--node", Hostname),
+    formatCommand("volume rm", isForced === true && "--force", Name, "--node", Hostname),
+  ];
+  return (
+    <Action
+      requiresAdmin
+      isIrreversible
+      label="Remove this copy"
+      submitLabel="Remove"
+      icon={Trash2}
+      description={`Removes the volume ${Name} from ${Hostname}. Backups and the copies on other nodes are kept.`}
+      command={commands.filter(Boolean).join(" && ")}
+      onOpen={() => setForced(undefined)}
+      run={remove}
+    >
+      {isHostPath(Name) ? (
+        <Callout level="info">
+          Skein removes only its record of a host path. First delete the files on {Hostname}.
+        </Callout>
+      ) : (
+        <Callout level="blocked">
+          All files of {Name} on {Hostname} are deleted permanently.
+        </Callout>
+      )}
+      {isForced !== undefined && <CheckboxField label="Force the removal" value={isForced} set={setForced} />}
+    </Action>
+  );
+}
+
+/** `original` is the volume whose earlier data the copy holds. */
+export function RevertCopy({ copy, original }: { readonly copy: VolumeCopy; readonly original: string }): ReactNode {
+  const [, navigate] = useLocation();
+  return (
+    <Action
+      label="Return to this data"
+      icon={Undo2}
+      variant="danger"
+      stack={copy.Stack ?? ""}
+      description={`Puts this data back into ${original} on ${copy.Hostname}. The service must be stopped. Its present data is kept in this volume.`}
+      command={formatCommand("volume revert", copy.Name, "--node", copy.Hostname)}
+      run={(signal) =>
+        sendChange(getCopyPath(copy, "/revert"), { signal }).then(() => navigate(getVolumePath(original)))
+      }
+    />
+  );
+}
+
+const stopPollMs = 500;
+
+/** Resets all volumes of the member, so that it never starts with only some of them empty. */
+function ResetDialog({ copy, onClose }: { readonly copy: VolumeCopy; readonly onClose: () => void }): ReactNode {
+  const listPath = `${volumesPath}?node=${copy.NodeID}`;
+  const { data, error } = useFetch<readonly VolumeCopy[]>(listPath);
+  const taskIds = useState(() => copy.Tasks.map(({ ID }) => ID))[0];
+  const volumes = data?.filter(
+    ({ Name, Tasks, Content }) =>
+      Tasks.length > 0 && Tasks.every(({ ID }) => taskIds.includes(ID)) && Content !== "remote" && !isHostPath(Name),
+  );
+  const names = volumes?.map(({ Name }) => Name) ?? [];
+  const reset = async (signal: AbortSignal): Promise<void> => {
+    for (const volume of volumes ?? []) await callApi(getCopyPath(volume, "/reset"), { method: "POST", signal });
+    const isMounted = async (): Promise<boolean> =>
+      (await callApi<readonly VolumeCopy[]>(listPath, { signal })).some(
+        ({ Name, Tasks }) => names.includes(Name) && Tasks.length > 0,
+      );
+    while (await isMounted()) await wait(stopPollMs, signal);
+    for (const volume of volumes ?? []) await sendChange(getCopyPath(volume), { method: "DELETE", signal });
+  };
+  return (
+    <ActionDialog
+      isIrreversible
+      label="Reset this member"
+      submitLabel="Reset"
+      description="Stops this member of a replicated database, and starts it without data, so that it copies the data from the other members. The other members keep running. Keep this dialog open until the member has stopped."
+      command={formatCommand("volume reset", ...names, "--node", copy.Hostname)}
+      isSubmitDisabled={names.length === 0}
+      run={reset}
+      onClose={onClose}
+    >
+      {volumes === undefined ? (
+        <LoadingOrError error={error} />
+      ) : (
+        <Callout level="blocked">
+          All files of {names.join(", ")} on {copy.Hostname} are deleted permanently.
+        </Callout>
+      )}
+    </ActionDialog>
+  );
+}
