@@ -19,6 +19,8 @@ export interface Revision {
   readonly at: Instant;
   /** The submitting user. Absent if the user is unknown or the managers made the change automatically. */
   readonly by?: string;
+  /** The revision that this revision has replaced. Set only after a rollback, because it is otherwise `number - 1`. */
+  readonly base?: number;
   readonly spec: ServiceSpec;
   readonly specVersion: number;
   /**
@@ -74,9 +76,10 @@ export function getRollbackTarget(service: Service): TargetRevision | undefined 
 export function getRevisionsAfterUpdate(service: Service, to: TargetRevision, origin: RevisionOrigin): RevisionFields {
   if (isSameRevision(getRequestedService(service).spec, to.spec)) return keepRevision(service, to);
   const last = Math.max(...listRevisions(service).map(({ number }) => number));
+  const base = getCurrentRevision(service).number;
   return {
     ...to,
-    revision: createRevision(last + 1, origin),
+    revision: { ...createRevision(last + 1, origin), ...(base !== last && { base }) },
     revisions: archiveRevision(service.revisions ?? [], service),
   };
 }

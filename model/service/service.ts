@@ -50,7 +50,7 @@ export interface Service {
    * The current revision. Absent if the spec has never changed. `revisions` holds the revision history without the
    * current revision, sorted by number.
    */
-  readonly revision?: Pick<Revision, "number" | "at" | "by">;
+  readonly revision?: Pick<Revision, "number" | "at" | "by" | "base">;
   readonly revisions?: readonly Revision[];
   readonly endpoint: ServiceEndpoint;
   readonly updateStatus?: UpdateStatus;

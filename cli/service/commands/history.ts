@@ -31,6 +31,7 @@ export const history = command({
 
 function buildRevisionListing(revisions: readonly Revision[], now: number): Listing {
   const errorColumn = revisions.some(({ Failure }) => Failure !== undefined) ? "\t{{.Error}}" : "";
+  const rollbackColumn = revisions.some(({ RolledBackTo }) => RolledBackTo !== undefined) ? "\t{{.RolledBackTo}}" : "";
   return {
     titles: {
       ID: "ID",
@@ -40,18 +41,22 @@ function buildRevisionListing(revisions: readonly Revision[], now: number): List
       By: "BY",
       Image: "IMAGE",
       Changes: "CHANGES",
+      RolledBackTo: "ROLLED BACK TO",
       Error: "ERROR",
     },
-    table: `{{.Revision}} {{if .Running}}*{{else}} {{end}}\t{{.Created}}\t{{.By}}\t{{.Image}}\t{{.Changes}}${errorColumn}`,
-    rows: revisions.map(({ Revision: number, CreatedAt, By = "", Running, Changes, Failure, Spec }) => ({
-      ID: number,
-      Revision: number,
-      Running,
-      Created: `${formatApproximateDuration(now - Date.parse(CreatedAt))} ago`,
-      By,
-      Image: withoutDigest(Spec.TaskTemplate.ContainerSpec.Image),
-      Changes: Changes.join(", "),
-      Error: Failure === undefined ? "" : `update failed: ${Failure.Cause.replaceAll(/\s+/g, " ")}`,
-    })),
+    table: `{{.Revision}} {{if .Running}}*{{else}} {{end}}\t{{.Created}}\t{{.By}}\t{{.Image}}\t{{.Changes}}${rollbackColumn}${errorColumn}`,
+    rows: revisions.map(
+      ({ Revision: number, CreatedAt, By = "", Running, Changes, RolledBackTo = "", Failure, Spec }) => ({
+        ID: number,
+        Revision: number,
+        Running,
+        Created: `${formatApproximateDuration(now - Date.parse(CreatedAt))} ago`,
+        By,
+        Image: withoutDigest(Spec.TaskTemplate.ContainerSpec.Image),
+        Changes: Changes.join(", "),
+        RolledBackTo,
+        Error: Failure === undefined ? "" : `update failed: ${Failure.Cause.replaceAll(/\s+/g, " ")}`,
+      }),
+    ),
   };
 }

@@ -26,4 +26,10 @@ test("`service history` shows why an update was rolled back, and the audit log r
   expect(await run("service dismiss web")).toMatchObject({ exitCode: 0, stdout: "web\n" });
   expect((await run("service history web")).stdout).toMatch(/^2 .* update failed: No such image: missing:2/m);
   expect((await run("audit")).stdout).toContain("service dismiss web");
+
+  await run("service scale -d web=3");
+  const format = "{{.Revision}}:{{.Changes}}:{{.RolledBackTo}}";
+  expect((await run(`service history --format ${format} web`)).stdout).toBe(
+    "3:replicas 1 → 3:\n2:image busybox:latest → missing:2:1\n1:created:\n",
+  );
 });

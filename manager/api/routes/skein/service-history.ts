@@ -16,20 +16,26 @@ async function getHistory(manager: ReadBackend, call: Call): Promise<ApiResponse
 }
 
 /**
- * Returns the revisions, newest first. Each revision lists its changes from the previous revision. The oldest stored
- * revision lists no changes, unless it is revision 1, which lists "created".
+ * Returns the revisions, newest first. Each revision lists its changes from the revision that it has replaced, if that
+ * revision is still stored. Revision 1 lists "created".
  */
 function convertHistory(service: Service): readonly answer.Revision[] {
   const { number: running } = getCurrentRevision(service);
   const revisions = listRevisions(service);
-  const rows = revisions.map(({ number, at, by, spec, failure }, index): answer.Revision => {
-    const before = revisions[index - 1];
+  const rows = revisions.map((revision, index): answer.Revision => {
+    const { number, at, by, spec, failure, base = number - 1 } = revision;
+    const before = revisions.find((other) => other.number === base);
+    // The service was at this revision when the next revision was created, or is at it now.
+    const next = revisions[index + 1];
+    const restored = next === undefined ? running : (next.base ?? number);
     const changes = before === undefined ? [] : describeChanges(before.spec, spec);
     return {
       Revision: number,
       CreatedAt: formatRfc3339(at),
       ...(by !== undefined && { By: by }),
       Running: number === running,
+      ...(before && { Base: base }),
+      ...(restored !== number && { RolledBackTo: restored }),
       Changes: number === 1 ? ["created"] : changes,
       ...(failure && { Failure: { Cause: failure.cause, ...(failure.taskId && { TaskID: failure.taskId }) } }),
       Spec: spec,

@@ -23,8 +23,13 @@ export function History({ service }: { readonly service: LiveService }): ReactNo
   return (
     <LazyBoundary>
       <ol className="revisions" aria-label="Revisions">
-        {revisions.map((current, at) => (
-          <RevisionItem key={current.Revision} service={service} revision={current} before={revisions[at + 1]} />
+        {revisions.map((current) => (
+          <RevisionItem
+            key={current.Revision}
+            service={service}
+            revision={current}
+            before={revisions.find((other) => other.Revision === current.Base)}
+          />
         ))}
       </ol>
     </LazyBoundary>
@@ -38,7 +43,7 @@ interface RevisionItemProps {
 }
 
 function RevisionItem({ service: { id, name, stack }, revision, before }: RevisionItemProps): ReactNode {
-  const { Revision: number, CreatedAt, Running, Changes, By, Failure, Spec } = revision;
+  const { Revision: number, CreatedAt, Running, Changes, By, Failure, RolledBackTo, Spec } = revision;
   const warning = Failure === undefined ? "" : " The last update to this revision failed.";
   return (
     <li>
@@ -46,6 +51,7 @@ function RevisionItem({ service: { id, name, stack }, revision, before }: Revisi
         <b>Revision {number}</b>
         {Running && <Badge tone={Failure === undefined ? "good" : "off"}>current</Badge>}
         {Failure !== undefined && <Badge tone="bad">failed</Badge>}
+        {RolledBackTo !== undefined && <Badge tone="off">rolled back to revision {RolledBackTo}</Badge>}
         <span className="soft">
           <time dateTime={CreatedAt}>{formatDateTime(CreatedAt)}</time>
           {[By, shortenDigests(Changes.join(", "))].map((text) => (text ? ` · ${text}` : "")).join("")}
