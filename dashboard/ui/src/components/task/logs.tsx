@@ -119,7 +119,7 @@ function Logs({ kind, id, name, tasks, services }: LogsProps): ReactNode {
       )}
       <LogLines
         lines={visibleLines}
-        empty={isLoading ? "Reading the logs…" : emptyMessage}
+        empty={isLoading || search !== sentSearch ? "Reading the logs…" : emptyMessage}
         isFollowing={isFollowing}
         stack={kind === "stacks" ? id : undefined}
         onScrollUp={() => setFollowing(false)}

@@ -15,7 +15,7 @@ interface LogState {
   readonly lines: readonly LogLine[];
   /** Whether older lines may exist that match the filters but were not loaded. */
   readonly isTruncated: boolean;
-  /** Whether the lines of a log that is not followed are still loading. */
+  /** Whether a search, or a log that is not followed, is still being read. */
   readonly isLoading: boolean;
   readonly problem: string;
 }
@@ -30,20 +30,27 @@ export function useLogLines(selection: LogSelection | undefined): LogState {
     const update = (change: (before: LogState) => Partial<LogState>): void => {
       if (!controller.signal.aborted) setState((before) => ({ ...before, ...change(before) }));
     };
-    setState({ ...initialState, isLoading: selection !== undefined && !canFollow(selection) });
+    setState({ ...initialState, isLoading: selection !== undefined });
     if (selection === undefined) return undefined;
-    const follow = canFollow(selection);
     // The engine applies `tail` to the whole log and not to the time range, so `tail` cannot be used if there is an end
     // time.
     const tail = selection.until === undefined ? (selection.since === undefined ? defaultTailLines : maxLines) : "all";
-    const read = createReader({ ...selection, follow, tail }, update);
+    const read = createReader(update);
     const showError = (error: unknown): void => update(() => ({ problem: getErrorMessage(error) }));
-    if (follow)
-      void followStream(read, (error) => error instanceof ApiResponseError && showError(error), controller.signal);
-    else
-      void read(controller.signal)
-        .catch(showError)
-        .finally(() => update(() => ({ isLoading: false })));
+    const { signal } = controller;
+    const load = async (): Promise<void> => {
+      // A followed stream does not mark the end of the existing lines, so a search reads those lines first.
+      if (selection.search || !canFollow(selection))
+        await read({ ...selection, follow: false, tail }, signal).catch(showError);
+      update(() => ({ isLoading: false }));
+      if (!canFollow(selection) || signal.aborted) return;
+      await followStream(
+        (closed) => read({ ...selection, follow: true, tail }, closed),
+        (error) => error instanceof ApiResponseError && showError(error),
+        signal,
+      );
+    };
+    void load();
     return () => controller.abort();
   }, [selection]);
   return state;
@@ -55,14 +62,13 @@ export function canFollow({ until, includesRemoved }: LogSelection): boolean {
 
 /** Returns a function that reads the log into the state. It can be called again after the stream has ended. */
 function createReader(
-  query: LogQuery,
   update: (change: (before: LogState) => Partial<LogState>) => void,
-): (signal: AbortSignal) => Promise<void> {
+): (query: LogQuery, signal: AbortSignal) => Promise<void> {
   // The latest timestamp of each task. It is used to skip duplicates, because a reopened stream repeats lines that are
   // already shown.
   const latestTimestamps = new Map<string, string>();
   const lineCounts = new Map<string, number>();
-  return async (signal) => {
+  return async (query, signal) => {
     const previousTimestamps = new Map(latestTimestamps);
     /** The unresolved warnings from managers, keyed by node. Errors belong to no node, and use an empty key. */
     const problems = new Map<string, string>();
