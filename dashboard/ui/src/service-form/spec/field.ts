@@ -120,10 +120,6 @@ export function verbatim(key: string): Accessor {
   return { read: at(key, plainText).read, write: (target, text) => ({ ...target, [key]: text }) };
 }
 
-export function createLabelAccessor(serviceLabel: string): Accessor & Pick<Field, "serviceLabel"> {
-  return { serviceLabel, ...at(["Labels", serviceLabel], plainText) };
-}
-
 export function readValues(fields: readonly Field[], target: object): Values {
   return Object.fromEntries(fields.map((field) => [field.name, field.read(target)]));
 }

@@ -4,6 +4,7 @@ import { cut } from "../../../../../client/text/strings.ts";
 import { getRouteLabel, httpLabelPrefix, routeKeys } from "../../../../../model/http/route.ts";
 import { stackLabel } from "../../../../../model/labels/affinity.ts";
 import { stoppedLabel } from "../../../../../model/labels/stopped.ts";
+import { routeSettings } from "../../../../../model/labels/table/route.ts";
 import type {
   FileTarget,
   Mount,
@@ -23,6 +24,7 @@ import {
   type Values,
   verbatim,
 } from "./field.ts";
+import { presentLabel } from "./label-fields.ts";
 import { container, serviceFields } from "./service-fields.ts";
 
 export interface NamedObject {
@@ -206,65 +208,53 @@ export function splitRouteLabel(label: string): { readonly name: string; readonl
   return key && { name, key };
 }
 
-function createRouteColumn(key: RouteKey | "name", label: string, more: Partial<Field>): Field {
-  return { name: key, label, isAdvanced: true, ...at(key, plainText), ...more };
+function createRouteColumn(key: RouteKey, label: string, titles?: Readonly<Record<string, string>>): Field {
+  return { name: key, label, isAdvanced: true, ...presentLabel(routeSettings[key], titles), ...at(key, plainText) };
 }
 
-const headersHint = "One Name: value per line. An empty value deletes the header";
+/** The columns that are always visible share a line, which has no space for hints. */
+function toMainColumn({ hint: _, ...column }: Field, more: Partial<Field> = {}): Field {
+  return { ...column, isAdvanced: false, ...more };
+}
 
 export const routes: List<Route> = {
   name: "routes",
   noun: "HTTP route",
   columns: [
-    createRouteColumn("host", "Host names", { isAdvanced: false, isRequired: true, placeholder: "shop.example.com" }),
-    createRouteColumn("port", "Container port", { isAdvanced: false, isRequired: true, control: "number" }),
-    createRouteColumn("path", "Path prefix", { isAdvanced: false, placeholder: "/" }),
-    createRouteColumn("tls", "Certificate", {
-      isAdvanced: false,
-      options: [
-        ["", "Automatic (ACME)"],
-        ["internal", "Internal CA"],
-        ["off", "None (HTTP only)"],
-      ],
-    }),
-    createRouteColumn("name", "Route name", { hint: "Identifies the route if the service has several routes" }),
-    createRouteColumn("protocol", "Backend protocol", {
-      options: [
-        ["", "HTTP/1.1"],
-        ["http2", "HTTP/2"],
-        ["grpc", "gRPC"],
-      ],
-    }),
-    createRouteColumn("redirect-from", "Redirect from", { placeholder: "www.example.com" }),
-    createRouteColumn("allow", "Allowed clients", { placeholder: "All", hint: "Addresses or subnets" }),
-    createRouteColumn("auth", "Basic authentication", { options: [["", "Off"]] }),
-    createRouteColumn("forward-auth", "Forward authentication", {
-      placeholder: "Off",
-      hint: "A service and a path, such as sso/oauth2/auth",
-    }),
-    createRouteColumn("forward-auth-headers", "Identity headers", {
-      placeholder: "X-Auth-Request-User",
-      hint: "Copied from the authentication service's response",
-    }),
-    createRouteColumn("maintenance", "Maintenance page", {
-      options: [
-        ["", "Off"],
-        ["true", "Built-in page"],
-      ],
-    }),
-    createRouteColumn("error-page", "Error page", { options: [["", "Built-in page"]] }),
-    createRouteColumn("response-headers", "Response headers", { control: "code", hint: headersHint }),
-    createRouteColumn("request-headers", "Request headers", { control: "code", hint: headersHint }),
-    createRouteColumn("cors", "CORS origins", { placeholder: "https://app.example.com" }),
-    createRouteColumn("rate-limit", "Rate limit", {
-      placeholder: "None",
-      hint: "Per client and node, such as 100/10s",
-    }),
-    createRouteColumn("max-body", "Maximum request body", { placeholder: "Unlimited", hint: "A size such as 10m" }),
-    createRouteColumn("timeout", "Response timeout", { placeholder: "1h" }),
-    createRouteColumn("compress", "Compress responses", { control: "checkbox" }),
-    createRouteColumn("strip-path", "Strip the path prefix", { control: "checkbox" }),
-    createRouteColumn("sticky", "Sticky sessions", { control: "checkbox" }),
+    toMainColumn(createRouteColumn("host", "Host names"), { isRequired: true, placeholder: "shop.example.com" }),
+    toMainColumn(createRouteColumn("port", "Container port"), { isRequired: true, control: "number" }),
+    toMainColumn(createRouteColumn("path", "Path prefix")),
+    toMainColumn(
+      createRouteColumn("tls", "Certificate", {
+        auto: "Automatic (ACME)",
+        internal: "Internal CA",
+        off: "None (HTTP only)",
+      }),
+    ),
+    {
+      name: "name",
+      label: "Route name",
+      hint: "Identifies the route if the service has several routes",
+      isAdvanced: true,
+      ...at("name", plainText),
+    },
+    createRouteColumn("protocol", "Backend protocol", { http: "HTTP/1.1", http2: "HTTP/2", grpc: "gRPC" }),
+    createRouteColumn("redirect-from", "Redirect from"),
+    { ...createRouteColumn("allow", "Allowed clients"), placeholder: "All" },
+    createRouteColumn("auth", "Basic authentication", {}),
+    { ...createRouteColumn("forward-auth", "Forward authentication"), placeholder: "Off" },
+    createRouteColumn("forward-auth-headers", "Identity headers"),
+    createRouteColumn("maintenance", "Maintenance page", { false: "Off", true: "true (built-in page)" }),
+    { ...createRouteColumn("error-page", "Error page", {}), options: [["", "Built-in page"]] },
+    createRouteColumn("response-headers", "Response headers"),
+    createRouteColumn("request-headers", "Request headers"),
+    createRouteColumn("cors", "CORS origins"),
+    createRouteColumn("rate-limit", "Rate limit"),
+    createRouteColumn("max-body", "Maximum request body"),
+    createRouteColumn("timeout", "Response timeout"),
+    createRouteColumn("compress", "Compress responses"),
+    createRouteColumn("strip-path", "Strip the path prefix"),
+    createRouteColumn("sticky", "Sticky sessions"),
   ],
   blank: {},
   getKey: ({ name = "" }) => name,

@@ -2,6 +2,7 @@ import { imageLabel } from "../../../../../client/compose/convert/stack-plan.ts"
 import { getValueAt, withoutValueAt, withValueAt } from "../../../../../client/compose/tree.ts";
 import { isImageReference, withoutDigest, withTag } from "../../../../../client/text/image.ts";
 import { stackLabel } from "../../../../../model/labels/affinity.ts";
+import { serviceLabels } from "../../../../../model/labels/table/service.ts";
 import { canaryLabels } from "../../../../../model/release/canary.ts";
 import { isUnpinnedFormOf } from "../../../../../model/service/canonical-spec.ts";
 import { getMode } from "../../../../../model/service/service.ts";
@@ -11,7 +12,6 @@ import {
   bytes,
   count,
   cpus,
-  createLabelAccessor,
   duration,
   type Field,
   type Option,
@@ -20,6 +20,7 @@ import {
   shellWords,
   type Values,
 } from "./field.ts";
+import { createLabelField, presentLabel } from "./label-fields.ts";
 
 export const container = "TaskTemplate.ContainerSpec";
 
@@ -59,7 +60,7 @@ const stackField: Field = {
   read: (spec) => asSpec(spec).Labels[stackLabel] ?? "",
   write: (spec, text) =>
     at(["TaskTemplate", "ContainerSpec", "Labels", stackLabel], plainText).write(
-      createLabelAccessor(stackLabel).write(spec, text, {}),
+      at(["Labels", stackLabel], plainText).write(spec, text, {}),
       text,
       {},
     ),
@@ -129,14 +130,7 @@ export const scaleFields: readonly Field[] = [
     flag: "max-concurrent",
     ...at("Mode.ReplicatedJob.MaxConcurrent", count),
   },
-  {
-    name: "schedule",
-    label: "Schedule",
-    placeholder: "0 3 * * *",
-    hint: "A cron expression. Without a schedule, the job runs once.",
-    isShown: isJob,
-    ...createLabelAccessor("skein.schedule"),
-  },
+  createLabelField("Schedule", "skein.schedule", { name: "schedule", placeholder: "0 3 * * *", isShown: isJob }),
 ];
 
 export const commandFields: readonly Field[] = [
@@ -179,14 +173,11 @@ export const resourceFields: readonly Field[] = [
   createResourceField("limit-memory", "Memory limit", "Limits.MemoryBytes"),
   createResourceField("reserve-cpu", "CPU reservation", "Reservations.NanoCPUs"),
   createResourceField("reserve-memory", "Memory reservation", "Reservations.MemoryBytes"),
-  {
+  createLabelField("Autoscaling range", "skein.autoscale", {
     name: "autoscale",
-    label: "Autoscaling range",
     placeholder: "Off",
-    hint: "Replicas, such as 2..10",
     isShown: isReplicated,
-    ...createLabelAccessor("skein.autoscale"),
-  },
+  }),
 ];
 
 export const placementFields: readonly Field[] = [
@@ -370,29 +361,19 @@ export const rollbackFields = buildPolicyFields("rollback");
 
 const hasCanary = (values: Values): boolean => isReplicated(values) && values["canary"]?.trim() !== "";
 
-function createCanaryField(label: string, serviceLabel: string, more: Partial<Field>): Field {
-  return { name: serviceLabel, label, isShown: hasCanary, ...createLabelAccessor(serviceLabel), ...more };
-}
-
 export const canaryFields: readonly Field[] = [
-  createCanaryField("Canary tasks", canaryLabels.size, {
-    name: "canary",
-    placeholder: "Off",
-    hint: "A number or a percentage, such as 1 or 25%",
-    isShown: isReplicated,
+  createLabelField("Canary tasks", canaryLabels.size, { name: "canary", placeholder: "Off", isShown: isReplicated }),
+  createLabelField("Canary traffic", canaryLabels.traffic, {
+    ...presentLabel(serviceLabels[canaryLabels.traffic], {
+      auto: "auto (a share of requests)",
+      "0%": "0% (blue-green)",
+    }),
+    isShown: hasCanary,
   }),
-  createCanaryField("Canary traffic", canaryLabels.traffic, {
-    options: [
-      ["", "A share of requests"],
-      ["0%", "None (blue-green)"],
-    ],
-  }),
-  createCanaryField("Promote after", canaryLabels.promoteAfter, { placeholder: "Manually", hint: "Such as 10m" }),
-  createCanaryField("Maximum canary restarts", canaryLabels.maxRestarts, { placeholder: "0", control: "number" }),
-  createCanaryField("Maximum error rate", canaryLabels.maxErrorRate, { hint: "Such as 5%. Requires an HTTP route." }),
-  createCanaryField("Preview route", canaryLabels.previewRoute, {
-    hint: "The name of a route that sends requests only to the canary tasks",
-  }),
+  createLabelField("Promote after", canaryLabels.promoteAfter, { placeholder: "Manually", isShown: hasCanary }),
+  createLabelField("Maximum canary restarts", canaryLabels.maxRestarts, { control: "number", isShown: hasCanary }),
+  createLabelField("Maximum error rate", canaryLabels.maxErrorRate, { isShown: hasCanary }),
+  createLabelField("Preview route", canaryLabels.previewRoute, { isShown: hasCanary }),
 ];
 
 /** The order matters, because the mode must be written before the replica count. */
