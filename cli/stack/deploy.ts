@@ -216,6 +216,9 @@ async function buildImages(context: Context, loaded: LoadResult, options: BuildO
 async function printPreview(context: Context, request: StackRequest): Promise<number> {
   const { previewStack } = await import("../../client/stack/preview.ts");
   const { formatChange } = await import("../../client/stack/changes.ts");
-  for (const change of await previewStack(context, request)) context.terminal.printLine(formatChange(change));
+  const { changes, needsConfirmation } = await previewStack(context, request);
+  if (needsConfirmation)
+    context.terminal.warn("note: the deploy needs a confirmation or --yes, because it causes a loss\n");
+  for (const change of changes) context.terminal.printLine(formatChange(change));
   return 0;
 }

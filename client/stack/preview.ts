@@ -7,13 +7,17 @@ import { previewDeployment } from "./submit.ts";
 
 const kindOrder: readonly StackChange["kind"][] = ["service", "network", "secret", "config"];
 
+export interface StackPreview {
+  readonly changes: readonly StackChange[];
+  /** Whether the leader would refuse the deploy until its losses are accepted. */
+  readonly needsConfirmation: boolean;
+}
+
 /** Runs all checks of `deployStack`, and returns the changes that it would make. */
-export async function previewStack(context: ClientContext, request: StackRequest): Promise<readonly StackChange[]> {
+export async function previewStack(context: ClientContext, request: StackRequest): Promise<StackPreview> {
   const deployment = await prepareDeployment(context, request);
   const { plan, existing, orphans, pruned } = deployment;
   const response = await previewDeployment(context, deployment);
-  if (response.Losses !== undefined)
-    context.terminal.warn("note: the deploy needs a confirmation or --yes, because it causes a loss\n");
   const changes = toStackChanges(response.Changes, existing);
   const orphanChanges = orphans
     .filter(({ Spec }) => !changes.some(({ kind, name }) => kind === "service" && name === Spec.Name))
@@ -37,10 +41,11 @@ export async function previewStack(context: ClientContext, request: StackRequest
         isPlaceholder === true ? text.replaceAll(reference.slice(reference.indexOf("@")), " (new build)") : text,
       detail,
     );
-  return [...changes, ...orphanChanges]
+  const sorted = [...changes, ...orphanChanges]
     .map((change) => ({
       ...change,
       details: [...new Set([...change.details.map(hideUnknownDigests), ...listFileDetails(change)])],
     }))
     .sort((left, right) => kindOrder.indexOf(left.kind) - kindOrder.indexOf(right.kind));
+  return { changes: sorted, needsConfirmation: response.Losses !== undefined };
 }

@@ -438,7 +438,7 @@ describe("with the real planner", () => {
     ]);
     expect(spec("blog_web")).toBeUndefined();
     await user.press("Deploy");
-    await user.waitForText("blog_web: 0/1");
+    await user.waitForText("Deploying blog");
     planned.play("work", "wait 5000");
     await user.waitForText("blog is deployed");
     const [web, db] = ["blog_web", "blog_db"].map((name) => planned.rows.serviceByName(name));
@@ -467,14 +467,13 @@ describe("with the real planner", () => {
     await page.getByRole("insertion").getByText('WORKERS: "8"').waitFor();
     expect(await user.findAxeViolations()).toEqual([]);
     await updateWeb("--replicas=5");
-    await user.press("Deploy");
+    await user.press("Deploy anyway");
     await user.waitForText("Review the updated plan.");
     expect(spec("shop_backup")).toBeDefined();
-    await user.press("Deploy");
+    await user.press("Deploy anyway");
     await user.waitForText("Creating service shop_dump");
+    planned.play(...Array(6).fill(["work", "wait 10000"]).flat());
     expect(spec("shop_backup")).toBeUndefined();
-    await user.press("Stop watching");
-    await user.waitForText("Deploy of shop continues in the background");
   });
 
   test("deploys a pasted compose file with only the user's permissions", async () => {

@@ -164,13 +164,14 @@ test("plans and deploys a pasted compose file while the leader fails", async () 
   await page.getByLabel("Pull newer images").uncheck();
   expect(await user.plan()).toContain("create service pasted_page");
   await user.press("Deploy");
-  await user.waitForText("pasted_store: 0/1");
+  await user.waitForText("Deploying pasted");
+  const resultUrl = page.url();
   await lab.kill(lost);
   await user.open("Overview");
   await user.waitForText(`Node ${lost} is down`);
   await user.open("w1");
   await user.confirmAction("Edit labels", "--label-add pasted=yes w1", { Key: "pasted", Value: "yes" });
-  await user.open("Deploy");
+  await page.goto(resultUrl);
   await user.waitForText("pasted is deployed");
   await lab.start(lost);
   const [store] = await waitForContainers("pasted_store", 1);
@@ -180,14 +181,16 @@ test("plans and deploys a pasted compose file while the leader fails", async () 
 });
 
 test("shows the progress of an update, and rolls it back", async () => {
-  await user.open("Deploy");
+  // The page of a revision leads back to the input that has deployed it.
+  await user.visit("/stacks/pasted/history/1");
+  await user.press("Edit and deploy");
   await user.paste(stackFile(2));
   expect((await user.plan()).filter((line) => !line.startsWith("keep"))).toEqual(["restart service pasted_page"]);
   await user.press("Deploy");
   await user.waitForText("1 of 2 tasks replaced");
   expect(await versions()).toEqual(["1", "2"]);
   await user.confirmAction("Roll back", "skein service rollback pasted_page");
-  await user.waitForText("Deploy of pasted did not finish");
+  await user.waitForText("Deploy of pasted failed");
   await user.open("page", "History");
   await page.getByRole("listitem").filter({ hasText: "Revision 1" }).getByText("current", { exact: true }).waitFor();
   await page.getByRole("insertion").getByText('VERSION: "2"').waitFor();

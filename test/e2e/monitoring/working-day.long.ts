@@ -179,7 +179,7 @@ describe("at the end of the day", () => {
     await deployer.press("Preview changes");
     const error = "You cannot deploy the stack blog, because your access is limited to shop.";
     await deployer.page.getByRole("alert").getByText(error).waitFor();
-    expect(await deployer.listControls("main")).toEqual(["Clear", "Preview changes", "Registry credentials"]);
+    expect(await deployer.listControls("main")).toEqual(["Discard draft", "Preview changes", "Registry credentials"]);
   });
 
   test("the dashboard shows no actions to the viewer in either stack", async () => {
@@ -444,7 +444,7 @@ describe("the deployer's other actions", () => {
     await deployer.plan();
     await deployer.waitForText("No changes");
     await deployer.press("Deploy");
-    await deployer.waitForText("shop is deployed");
+    await deployer.waitForText("shop is unchanged");
 
     await deployer.open("View stack");
     await deployer.openAction("Remove");

@@ -1,6 +1,7 @@
 import { Check, Copy, SearchX } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
+import { isPreviewScope } from "../../../../base/preview.ts";
 import type { LiveTask } from "../../../../model/api/live.ts";
 import type { Task } from "../../../../model/api/responses.ts";
 import { useClusterSelector } from "../data/live.ts";
@@ -116,7 +117,8 @@ export function NotFound({ kind }: { readonly kind: string }): ReactNode {
 }
 
 export function StackLink({ name }: { readonly name: string }): ReactNode {
-  return name === "" ? undefined : <Link href={getStackPath(name)}>{name}</Link>;
+  // A scope such as "shop--*" stands for several stacks, and has no page.
+  return name === "" || isPreviewScope(name) ? name : <Link href={getStackPath(name)}>{name}</Link>;
 }
 
 /** A placeholder for a pending or failed request. */

@@ -1,5 +1,4 @@
 import { type ReactNode, useEffect, useState } from "react";
-import { getErrorMessage } from "../../../../base/error.ts";
 import type { Api } from "../../../../client/api/api.ts";
 import { exportCompose } from "../../../../client/compose/export/stack.ts";
 import { exportRunningStack } from "../../../../client/stack/export.ts";
@@ -7,8 +6,8 @@ import { fetchReferencedNetworks } from "../../../../client/stack/networks.ts";
 import type { Service } from "../../../../model/api/responses.ts";
 import { CommandLine, CopyButton, LoadingOrError } from "../components/common.tsx";
 import { quoteShellArgument } from "../components/format.ts";
-import { useEditStack } from "../components/stack/use-edit-stack.ts";
-import { RequestErrors } from "../components/volume/shared.tsx";
+import { EditStackButton } from "../components/stack/edit-button.tsx";
+import { describeError } from "../data/error-text.ts";
 import { useRole } from "../data/navigation.ts";
 import { createBrowserContext } from "./context.ts";
 
@@ -29,26 +28,20 @@ export function ComposeText({ stack, service, version }: ComposeTextProps): Reac
     const { api } = createBrowserContext(undefined, controller.signal);
     (service === undefined ? exportRunningStack(api, stack) : exportOneService(api, service)).then(
       (result) => setResult({ text: result, error: "" }),
-      (reason: unknown) => controller.signal.aborted || setResult({ error: getErrorMessage(reason) }),
+      (reason: unknown) => controller.signal.aborted || setResult({ error: describeError(reason) }),
     );
     return () => controller.abort();
   }, [stack, service, version]);
   const mayDeploy = useRole("deploy");
-  const editOperation = useEditStack(stack);
   if (text === undefined) return <LoadingOrError error={error} />;
   return (
     <>
       <div className="tools">
-        {mayDeploy && stack !== "" && (
-          <button type="button" aria-busy={editOperation.isBusy} onClick={editOperation.start}>
-            Edit and deploy
-          </button>
-        )}
+        {stack !== "" && <EditStackButton stack={stack} />}
         <CopyButton text={text} label="Copy file" />
         {stack !== "" && <CommandLine text={`skein stack export ${quoteShellArgument(stack)}`} />}
         {!mayDeploy && <span className="soft">Your role cannot view environment variable values.</span>}
       </div>
-      <RequestErrors errors={[editOperation.error]} />
       <pre className="spec">{text}</pre>
     </>
   );

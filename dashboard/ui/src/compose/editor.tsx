@@ -10,12 +10,7 @@ import { type ReactNode, useEffect, useEffectEvent, useLayoutEffect, useRef } fr
 import { getCompletions } from "../../../../client/compose/schema/completion.ts";
 import { getCursorContext } from "./cursor.ts";
 import { fileName } from "./draft.ts";
-
-export interface Finding {
-  readonly severity: "error" | "warning";
-  /** May start with a location, such as "compose.yml:9:5". */
-  readonly message: string;
-}
+import type { Finding } from "./findings.tsx";
 
 interface EditorProps {
   readonly text: string;
@@ -76,9 +71,10 @@ function complete({ state, pos, explicit }: CompletionContext): CompletionResult
   return { from: pos - typed.length, options, validFor: /^[\w-]*$/ };
 }
 
-function toDiagnostics({ severity, message }: Finding, text: Text): readonly Diagnostic[] {
+function toDiagnostics({ level, text: message }: Finding, text: Text): readonly Diagnostic[] {
   const [, file, line, column, description = ""] = /^(\S+):(\d+):(\d+) (.*)$/.exec(message) ?? [];
   if (file !== fileName || Number(line) < 1 || Number(line) > text.lines) return [];
   const { from, to } = text.line(Number(line));
+  const severity = level === "error" ? level : level === "note" ? "info" : "warning";
   return [{ severity, message: description, from: Math.min(from + Number(column) - 1, to), to }];
 }

@@ -1,8 +1,8 @@
 import { useEffect, useState } from "react";
-import { getErrorMessage } from "../../../../base/error.ts";
 import { fetchReferencedNetworks } from "../../../../client/stack/networks.ts";
 import type { Network } from "../../../../model/api/responses.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { describeError } from "../data/error-text.ts";
 import type { FetchState } from "../data/use-fetch.ts";
 import { createBrowserContext } from "./context.ts";
 
@@ -15,7 +15,7 @@ export function useNetworks(specs: readonly ServiceSpec[]): FetchState<readonly 
     const controller = new AbortController();
     fetchReferencedNetworks(createBrowserContext(undefined, controller.signal).api, specs).then(
       (data) => setState({ data, error: "" }),
-      (error: unknown) => controller.signal.aborted || setState({ data: undefined, error: getErrorMessage(error) }),
+      (error: unknown) => controller.signal.aborted || setState({ data: undefined, error: describeError(error) }),
     );
     return () => controller.abort();
   }, [specs]);

@@ -1,94 +1,181 @@
 import { Lock } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { Link } from "wouter";
-import type { StackRevisionSummary } from "../../../../model/stack/api.ts";
-import { CommandLine } from "../components/common.tsx";
+import { Link, useSearch } from "wouter";
+import { CommandLine, LoadingOrError } from "../components/common.tsx";
+import { Problems } from "../components/problem/problems.tsx";
 import { Callout } from "../components/resource/callout.tsx";
-import { ServiceTable } from "../components/service/service-table.tsx";
-import { isUpdating, UpdateSteps } from "../components/service/update-steps.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
-import { type DeployState, deployment, useDeployment } from "../compose/deployment.ts";
-import { emptyDraft, formatDeployCommand } from "../compose/draft.ts";
+import { ConcurrentChangesNotice, mergeDraft, useConcurrentChanges } from "../compose/concurrent-changes.tsx";
+import { type Confirmation, ConfirmDialog } from "../compose/confirm-dialog.tsx";
+import { createDraft } from "../compose/deploy-draft.ts";
+import { type Draft, type DraftSubject, formatDeployCommand, getEditorPath } from "../compose/draft.ts";
 import { DraftForm } from "../compose/draft-form.tsx";
+import { addDroppedFiles } from "../compose/dropped-files.ts";
+import { Findings } from "../compose/findings.tsx";
 import { Plan } from "../compose/plan.tsx";
-import { RollbackDialog } from "../compose/rollback-dialog.tsx";
-import { getServiceRows } from "../data/derive.ts";
-import { useCluster } from "../data/live.ts";
+import { type Deploy, useDeploy } from "../compose/use-deploy.ts";
+import { getDrafts, useSavedDraft } from "../data/drafts.ts";
+import { describeError } from "../data/error-text.ts";
 import { getStackPath, useRole } from "../data/navigation.ts";
-import { useFetch } from "../data/use-fetch.ts";
 import "../compose/deploy.css";
 
-/** The deploy flow: edit, plan, deploy. The browser parses the compose file, and the managers apply it. */
+/** The editor and the plan of a deploy. The browser parses the compose file, and the managers apply it. */
 export function DeployPage(): ReactNode {
-  const state = useDeployment();
-  const { step, stack, draft, error } = state;
-  const heading = useRef<HTMLHeadingElement>(null);
-  const title = {
-    edit: "Deploy a stack",
-    plan: `Plan for ${stack}`,
-    running: `Deploying ${stack}`,
-    watching: `Deploying ${stack}`,
-    detached: `Deploy of ${stack} continues in the background`,
-    done: `${stack} is deployed`,
-    failed: `Deploy of ${stack} did not finish`,
-  }[step];
-  // biome-ignore lint/correctness/useExhaustiveDependencies: Each step removes the button that had focus.
-  useEffect(() => {
-    heading.current?.focus();
-    scrollTo(0, 0);
-  }, [step]);
-  // Unless the deploy has failed or is being watched, return to the editor on the next visit.
-  useEffect(() => () => void (["done", "detached"].includes(deployment.snapshot().step) && deployment.edit()), []);
+  const query = new URLSearchParams(useSearch());
+  const subject = { stack: query.get("stack") ?? "", revision: Number(query.get("revision")) || undefined };
+  const saved = useSavedDraft<Draft>(getEditorPath(subject));
   if (!useRole("deploy")) return <AccessDenied />;
+  return saved === undefined ? <LoadingOrError /> : <DraftLoader key={saved.id} {...subject} saved={saved.draft} />;
+}
+
+function DraftLoader({ stack, revision, saved }: DraftSubject & { readonly saved: Draft | undefined }): ReactNode {
+  const [initial, setInitial] = useState(saved);
+  const [error, setError] = useState("");
+  useEffect(() => {
+    if (initial !== undefined) return;
+    const controller = new AbortController();
+    createDraft({ stack, revision }, controller.signal).then(
+      setInitial,
+      (reason: unknown) => controller.signal.aborted || setError(describeError(reason)),
+    );
+    return () => controller.abort();
+  }, [initial, stack, revision]);
+  if (initial === undefined) return <LoadingOrError error={error} />;
+  const discard = (): void => {
+    getDrafts().remove(getEditorPath({ stack, revision }));
+    setInitial(undefined);
+  };
+  return (
+    <DeploySteps subject={{ stack, revision }} initial={initial} isRestored={initial === saved} onDiscard={discard} />
+  );
+}
+
+interface StepsProps {
+  readonly subject: DraftSubject;
+  readonly initial: Draft;
+  readonly isRestored: boolean;
+  readonly onDiscard: () => void;
+}
+
+function DeploySteps({ subject, initial, isRestored, onDiscard }: StepsProps): ReactNode {
+  const deploy = useDeploy(subject, initial);
+  const { draft, plan, response, error, setDraft, attempt } = deploy;
+  const [confirmation, setConfirmation] = useState<Confirmation>();
+  const stack = plan?.stack ?? draft.stack;
+  const concurrentChanges = useConcurrentChanges(stack, draft);
+  const add = (files: readonly File[]): void =>
+    attempt(async () => {
+      const { draft: changed, replacement } = await addDroppedFiles(draft, files);
+      if (replacement === undefined) return setDraft(changed);
+      setConfirmation({
+        title: `Replace the compose file with ${replacement}?`,
+        description: "The text in the editor is lost, because the dashboard does not merge compose files.",
+        label: "Replace",
+        onConfirm: () => setDraft(changed),
+      });
+    });
+  const discard = (): void =>
+    setConfirmation({
+      title: "Discard your draft?",
+      description: "Your edits, variables and added files are lost. The stack does not change.",
+      label: "Discard draft",
+      onConfirm: onDiscard,
+    });
+  const canMerge = draft.origin?.exported !== undefined && stack === subject.stack;
+  const merge = (): void => attempt(async (signal) => setDraft(await mergeDraft(stack, draft, signal)));
   return (
     <>
-      <title>{`${title} · Skein`}</title>
-      <div className="page-header title">
-        <h1 ref={heading} tabIndex={-1}>
-          {title}
-        </h1>
+      <Heading title={getTitle(subject, deploy)} />
+      <div className="findings">
+        {isRestored && plan === undefined && <Callout level="info">Your earlier input was restored.</Callout>}
+        {concurrentChanges !== "" && response === undefined && (
+          <ConcurrentChangesNotice stack={stack} text={concurrentChanges} onMerge={canMerge ? merge : undefined} />
+        )}
+        {plan !== undefined && <Findings findings={plan.findings} />}
       </div>
-      {step === "edit" && <DraftForm draft={draft} hasError={error !== ""} />}
-      {step === "plan" && state.warnings.map((text) => <Finding key={text} text={text} />)}
-      {step === "plan" && <Plan changes={state.changes} />}
-      {step === "failed" && <StackRestore stack={stack} />}
-      {step === "watching" && <p className="soft">The deploy continues if you close this tab.</p>}
-      {step !== "edit" && step !== "plan" && <Progress state={state} />}
+      {plan === undefined && <DraftForm draft={draft} hasError={error !== ""} onChange={setDraft} onAdd={add} />}
+      {plan !== undefined &&
+        (response === undefined ? <Plan changes={plan.changes} /> : <Problems about={{ stack }} />)}
       <div className="next">
         {error !== "" && (
           <p className="said error" role="alert">
             {error}
           </p>
         )}
-        <CommandLine text={formatDeployCommand(draft, step === "edit")} />
+        <CommandLine text={formatDeployCommand(draft, plan === undefined)} />
         <div className="actions">
-          <DeployButtons state={state} />
+          {plan === undefined && (isRestored || draft !== initial) && (
+            <button type="button" onClick={discard}>
+              Discard draft
+            </button>
+          )}
+          <NextButtons deploy={deploy} isOutdated={concurrentChanges !== ""} />
         </div>
       </div>
+      {confirmation && <ConfirmDialog {...confirmation} onClose={() => setConfirmation(undefined)} />}
     </>
   );
 }
 
-/** Shows a line that the CLI would print. A loss needs a confirmation, whereas a note needs no attention. */
-function Finding({ text }: { readonly text: string }): ReactNode {
-  if (text.startsWith("loss: ")) return <Callout level="blocked">{text}</Callout>;
-  return text.startsWith("note: ") ? <Callout level="info">{text}</Callout> : <p className="error warning">{text}</p>;
+function getTitle({ stack, revision }: DraftSubject, { plan, response }: Deploy): string {
+  if (plan === undefined)
+    return stack === "" ? "Deploy a stack" : `Edit ${revision === undefined ? "" : `revision ${revision} of `}${stack}`;
+  if (response === undefined) return `Plan for ${plan.stack}`;
+  return `${plan.stack} is ${response.Unchanged ? "unchanged" : "deployed"}`;
 }
 
-/** Offers the rollback of the whole stack, unless the managers have already started it. */
-function StackRestore({ stack }: { readonly stack: string }): ReactNode {
-  const [isOpen, setOpen] = useState(false);
-  const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/revisions`;
-  const { data = [] } = useFetch<readonly StackRevisionSummary[]>(path, isOpen);
-  const target = data.find(({ IsRollbackTarget }) => IsRollbackTarget);
-  if (data.at(-1)?.State !== "failed" || target === undefined) return undefined;
+function Heading({ title }: { readonly title: string }): ReactNode {
+  const heading = useRef<HTMLHeadingElement>(null);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: Each step removes the button that had focus.
+  useEffect(() => {
+    heading.current?.focus();
+    scrollTo(0, 0);
+  }, [title]);
   return (
-    <div className="tools">
-      <button type="button" onClick={() => setOpen(true)}>
-        Roll the stack back to revision {target.Number}
-      </button>
-      {isOpen && <RollbackDialog stack={stack} to={target.Number} onClose={() => setOpen(false)} />}
+    <div className="page-header title">
+      <title>{`${title} · Skein`}</title>
+      <h1 ref={heading} tabIndex={-1}>
+        {title}
+      </h1>
     </div>
+  );
+}
+
+function NextButtons({ deploy, isOutdated }: { readonly deploy: Deploy; readonly isOutdated: boolean }): ReactNode {
+  const { draft, plan, response, isBusy } = deploy;
+  if (plan === undefined)
+    return (
+      <button
+        type="button"
+        className="primary"
+        disabled={draft.text === ""}
+        aria-busy={isBusy}
+        onClick={deploy.preview}
+      >
+        {isBusy ? "Planning…" : "Preview changes"}
+      </button>
+    );
+  const isDanger = isOutdated || plan.findings.some(({ level }) => level === "loss");
+  return (
+    <>
+      <button type="button" onClick={deploy.closePlan}>
+        Back to editor
+      </button>
+      {response === undefined ? (
+        <button
+          type="button"
+          className={isDanger ? "primary danger" : "primary"}
+          aria-busy={isBusy}
+          onClick={deploy.submit}
+        >
+          {isOutdated ? "Deploy anyway" : "Deploy"}
+        </button>
+      ) : (
+        <Link href={getStackPath(plan.stack)} className="button primary">
+          View stack
+        </Link>
+      )}
+    </>
   );
 }
 
@@ -104,80 +191,6 @@ function AccessDenied(): ReactNode {
       <EmptyState icon={Lock} title="You have read-only access" action={backLink}>
         Deploying a stack requires the deploy role. An admin can grant it.
       </EmptyState>
-    </>
-  );
-}
-
-function DeployButtons({ state: { step, stack, draft, isBusy } }: { readonly state: DeployState }): ReactNode {
-  if (step === "running")
-    return (
-      <button type="button" className="danger" onClick={() => deployment.stop()}>
-        Stop deploy
-      </button>
-    );
-  if (step === "watching")
-    return (
-      <button type="button" onClick={() => deployment.stop()}>
-        Stop watching
-      </button>
-    );
-  if (step === "edit") {
-    return (
-      <>
-        {draft.text !== "" && (
-          <button type="button" onClick={() => deployment.edit(emptyDraft)}>
-            Clear
-          </button>
-        )}
-        <button
-          key="plan"
-          type="button"
-          className="primary"
-          disabled={draft.text === ""}
-          aria-busy={isBusy}
-          onClick={() => deployment.plan()}
-        >
-          {isBusy ? "Planning…" : "Preview changes"}
-        </button>
-      </>
-    );
-  }
-  return (
-    <>
-      <button type="button" onClick={() => deployment.edit()}>
-        Back to editor
-      </button>
-      {(step === "failed" || step === "detached") && (
-        <Link href={`${getStackPath(stack)}/history`} className="button">
-          View history
-        </Link>
-      )}
-      {step === "plan" ? (
-        <button type="button" className="primary" aria-busy={isBusy} onClick={() => deployment.deploy()}>
-          Deploy
-        </button>
-      ) : (
-        <Link href={getStackPath(stack)} className="button primary">
-          View stack
-        </Link>
-      )}
-    </>
-  );
-}
-
-function Progress({ state: { stack, output } }: { readonly state: DeployState }): ReactNode {
-  const rows = getServiceRows(useCluster()).filter(({ service }) => service.stack === stack);
-  return (
-    <>
-      {rows.length > 0 && <ServiceTable rows={rows} isOneStack />}
-      {rows
-        .filter(({ service }) => isUpdating(service))
-        .map((row) => (
-          <UpdateSteps key={row.service.id} row={row} />
-        ))}
-      <pre className="spec" role="log" aria-label="Progress" hidden={output === ""}>
-        {output}
-      </pre>
     </>
   );
 }

@@ -1,44 +1,38 @@
-import { Pencil, Undo2 } from "lucide-react";
+import { Undo2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
-import { describeMessage, getStackPath as getApiPath } from "../../../../client/stack/revisions.ts";
-import type { StackRevisionDetails, StackRevisionSummary } from "../../../../model/stack/api.ts";
+import { describeMessage } from "../../../../client/stack/revisions.ts";
+import type { StackRevisionDetails } from "../../../../model/stack/api.ts";
 import { LazyBoundary } from "../components/boundary.tsx";
 import { CommandLine, DetailList, LoadingOrError, NotFound } from "../components/common.tsx";
 import { formatDateTime, formatTimeSpan, shortenDigests, stripStackPrefix } from "../components/format.ts";
-import {
-  describeAction,
-  getRevisionPath,
-  isRestorable,
-  RevisionBadges,
-  revisionPollIntervalMs,
-} from "../components/stack/revision-text.tsx";
-import { useEditStack } from "../components/stack/use-edit-stack.ts";
+import { Problems } from "../components/problem/problems.tsx";
+import { ServiceTable } from "../components/service/service-table.tsx";
+import { EditStackButton } from "../components/stack/edit-button.tsx";
+import { RevisionOutcome } from "../components/stack/outcome.tsx";
+import { LinkedOutcome, ServiceUpdates, TakeoverProgress, useTakeover } from "../components/stack/progress.tsx";
+import { describeAction, getRevisionPath, isRestorable, RevisionBadges } from "../components/stack/revision-text.tsx";
+import { useRevision, useRevisions } from "../components/stack/use-revisions.ts";
 import { Card, PageHeader } from "../components/ui/layout.tsx";
 import { formatCommand, RequestErrors } from "../components/volume/shared.tsx";
 import { RevisionDiff, RollbackDialog } from "../compose/lazy.ts";
-import { getStackPath } from "../data/navigation.ts";
+import { getServiceRows } from "../data/derive.ts";
+import { useCluster } from "../data/live.ts";
+import { getServicePath, getStackPath } from "../data/navigation.ts";
 import { usePermission } from "../data/permission.ts";
-import { usePolling } from "../data/use-polling.ts";
 
-/** One revision of a stack, with its result, its changes, its images and its log. */
+/** One revision of a stack, with its live result, its changes, its images and its log. A deploy or rollback opens it. */
 export function StackRevisionPage({ stack, number }: { readonly stack: string; readonly number: number }): ReactNode {
-  const path = `${getApiPath(stack)}/revisions`;
-  const { data: history, error: historyError } = usePolling<readonly StackRevisionSummary[]>(
-    path,
-    "",
-    revisionPollIntervalMs,
-  );
-  const {
-    data: revision,
-    error,
-    isNotFound,
-  } = usePolling<StackRevisionDetails>(`${path}/${number}`, "", revisionPollIntervalMs);
+  const { data: history, error: historyError } = useRevisions(stack);
+  const { data: revision, error, isNotFound } = useRevision(stack, number);
+  const takeover = useTakeover(stack);
+  const rows = getServiceRows(useCluster()).filter(({ service }) => service.stack === stack);
   const [isRollingBack, setRollingBack] = useState(false);
   const mayDeploy = usePermission("deploy", stack);
-  const editOperation = useEditStack(stack, number);
   if (isNotFound === true || !Number.isInteger(number)) return <NotFound kind="revision" />;
   if (revision === undefined || history === undefined) return <LoadingOrError error={error || historyError} />;
+  const [latest, { RolledBackBy }] = [history.at(-1), revision];
+  const isCurrent = (latest?.Number ?? 0) <= (RolledBackBy ?? number);
   const previous = history.findLast((other) => other.Number < number);
   const parents = [
     ["Stacks", "/stacks"],
@@ -52,11 +46,10 @@ export function StackRevisionPage({ stack, number }: { readonly stack: string; r
         parents={parents}
         status={<RevisionBadges revision={revision} history={history} />}
       >
-        {mayDeploy && (
-          <button type="button" aria-busy={editOperation.isBusy} onClick={editOperation.start}>
-            <Pencil /> Edit and deploy
-          </button>
-        )}
+        <Link href={getStackPath(stack)} className="button">
+          View stack
+        </Link>
+        <EditStackButton stack={stack} revision={number} />
         {mayDeploy && isRestorable({ revision, history }) && (
           <button type="button" onClick={() => setRollingBack(true)}>
             <Undo2 /> Roll back to this revision
@@ -64,7 +57,13 @@ export function StackRevisionPage({ stack, number }: { readonly stack: string; r
         )}
       </PageHeader>
       <div className="storage-page">
-        <RequestErrors errors={[error, editOperation.error]} />
+        <RequestErrors errors={[error]} />
+        {revision.Kind !== "import" && <RevisionOutcome stack={stack} revision={revision} latest={latest} />}
+        {RolledBackBy !== undefined && <LinkedOutcome stack={stack} number={RolledBackBy} latest={latest} />}
+        {isCurrent && takeover && <TakeoverProgress takeover={takeover} />}
+        {isCurrent && <Problems about={rows.map(({ service }) => service.id)} />}
+        {isCurrent && <ServiceUpdates rows={rows} />}
+        {isCurrent && rows.length > 0 && <ServiceTable rows={rows} isOneStack />}
         <Summary stack={stack} revision={revision} />
         {previous !== undefined && (
           <Card title="Changes" description={`Compared with revision ${previous.Number}.`}>
@@ -147,9 +146,14 @@ function Log({ revision }: { readonly revision: StackRevisionDetails }): ReactNo
     `Revision ${number}: ${State}${failure === undefined ? "" : `: ${failure}`}`,
     ...Warnings.map((warning) => `warning: ${warning}`),
   ];
-  const taskLink = Failure?.TaskID && (
-    <Link className="button" href={`/tasks/${encodeURIComponent(Failure.TaskID)}`}>
-      View the failed task's log
+  // The nodes keep a task's log for longer than the managers keep the task.
+  const failed = Services.find(({ Name }) => Name === Failure?.Service);
+  const taskLink = failed?.ID && (
+    <Link
+      className="button"
+      href={`${getServicePath({ id: failed.ID, name: failed.Name })}/logs?${getLogQuery(Failure)}`}
+    >
+      {Failure?.TaskID === undefined ? `View the log of ${failed.Name}` : "View the failed task's log"}
     </Link>
   );
   return (
@@ -157,4 +161,8 @@ function Log({ revision }: { readonly revision: StackRevisionDetails }): ReactNo
       <pre className="spec">{lines.join("\n")}</pre>
     </Card>
   );
+}
+
+function getLogQuery(failure: StackRevisionDetails["Failure"]): string {
+  return new URLSearchParams({ removed: "1", ...(failure?.TaskID && { task: failure.TaskID }) }).toString();
 }

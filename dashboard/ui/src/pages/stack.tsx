@@ -1,30 +1,27 @@
-import { Pencil, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
-import { useLocation } from "wouter";
 import type { PreviewSummary } from "../../../../model/stack/preview.ts";
-import { Action } from "../components/action.tsx";
 import { LazyBoundary } from "../components/boundary.tsx";
 import { DetailList, NotFound, StackLink } from "../components/common.tsx";
-import { pluralize } from "../components/format.ts";
 import { Problems } from "../components/problem/problems.tsx";
 import { ServiceTable } from "../components/service/service-table.tsx";
 import { StackMap } from "../components/service/stack-map.tsx";
 import { StackActions } from "../components/stack/actions.tsx";
+import { EditStackButton } from "../components/stack/edit-button.tsx";
 import { StackHistory } from "../components/stack/history.tsx";
 import { PreviewExpiry, PreviewList, usePreviews } from "../components/stack/previews.tsx";
+import { UnfinishedRevision } from "../components/stack/progress.tsx";
+import { RemoveStack } from "../components/stack/remove.tsx";
 import { StackResources } from "../components/stack/resources.tsx";
 import { formatTaskCount, LastChange, StackEndpoints, StackHealth } from "../components/stack/summary.tsx";
-import { useEditStack } from "../components/stack/use-edit-stack.ts";
 import { useRoutes } from "../components/stack/use-routes.ts";
 import { Tabs } from "../components/tabs.tsx";
 import { StackLogs } from "../components/task/logs.tsx";
 import { Card, PageHeader } from "../components/ui/layout.tsx";
-import { formatCommand, RequestErrors } from "../components/volume/shared.tsx";
+import { RequestErrors } from "../components/volume/shared.tsx";
 import { ComposeText } from "../compose/lazy.ts";
 import { getServiceRows, getStackNames, type ServiceRow } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { getStackPath } from "../data/navigation.ts";
-import { usePermission } from "../data/permission.ts";
 import { sortByDistanceFromPublishedPorts } from "../data/stack-graph.ts";
 
 /** The first tab has the path "map", so that existing links keep working. */
@@ -32,41 +29,19 @@ const tabNames = { map: "Services", logs: "Logs", resources: "Resources", histor
 
 export function StackPage({ name, tab }: { readonly name: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
-  const [, navigate] = useLocation();
-  const mayDeploy = usePermission("deploy", name);
-  const editOperation = useEditStack(name);
   const previews = usePreviews();
-  const preview = previews.find(({ Name }) => Name === name);
   if (!getStackNames(cluster).includes(name)) return <NotFound kind="stack" />;
   const rows = getServiceRows(cluster).filter(({ service }) => service.stack === name);
-  const remove = async (signal: AbortSignal): Promise<void> => {
-    await (await import("../compose/remove-stack.ts")).remove(name, signal);
-    navigate("/stacks");
-  };
   return (
     <>
       <PageHeader title={name} parents={[["Stacks", "/stacks"]]} status={<StackHealth rows={rows} />}>
         {/* Hide this button on the compose tab, which has its own edit button. */}
-        {mayDeploy && rows.length > 0 && tab !== "compose" && (
-          <button type="button" className="primary" aria-busy={editOperation.isBusy} onClick={editOperation.start}>
-            <Pencil /> Edit and deploy
-          </button>
-        )}
+        {rows.length > 0 && tab !== "compose" && <EditStackButton stack={name} className="primary" />}
         <StackActions stack={name} rows={rows} />
-        <Action
-          isIrreversible
-          label="Remove"
-          title={`Remove stack ${name}`}
-          icon={Trash2}
-          stack={name}
-          description={`Removes ${name}, including ${pluralize(rows.length, "service")} and its networks, secrets and configs. ${preview === undefined ? "Volumes are not removed." : "The preview's volumes and images are deleted too."}`}
-          command={formatCommand("stack rm", name)}
-          run={remove}
-        />
+        <RemoveStack stack={name} serviceCount={rows.length} previews={previews} />
       </PageHeader>
       <Tabs base={getStackPath(name)} current={tab} names={tabNames} />
       <div className="storage-page">
-        <RequestErrors errors={[editOperation.error]} />
         {tab === "compose" && (
           <LazyBoundary>
             <ComposeText stack={name} version={rows.map(({ service }) => service.updatedAt).join()} />
@@ -76,7 +51,7 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
         {tab === "logs" && <StackLogs name={name} rows={rows} />}
         {tab === "history" && <StackHistory key={name} stack={name} />}
         {!["compose", "history", "resources", "logs"].includes(tab) && (
-          <StackServices name={name} rows={rows} previews={previews} />
+          <StackServices name={name} rows={rows} previews={previews.data ?? []} />
         )}
       </div>
     </>
@@ -91,10 +66,12 @@ interface ServicesProps {
 
 function StackServices({ name, rows, previews }: ServicesProps): ReactNode {
   const preview = previews.find(({ Name }) => Name === name);
+  const hasParent = getStackNames(useCluster()).includes(preview?.Parent ?? "");
   const routes = useRoutes(rows);
   return (
     <>
-      <Problems about={rows.map(({ service }) => service.id)} />
+      <UnfinishedRevision stack={name} />
+      <Problems about={{ stack: name }} />
       <RequestErrors errors={[routes.error]} />
       <Card>
         <DetailList
@@ -103,7 +80,8 @@ function StackServices({ name, rows, previews }: ServicesProps): ReactNode {
             ...(preview && {
               "Preview of": (
                 <span>
-                  <StackLink name={preview.Parent} />, <PreviewExpiry preview={preview} />
+                  {hasParent ? <StackLink name={preview.Parent} /> : preview.Parent},{" "}
+                  <PreviewExpiry preview={preview} />
                 </span>
               ),
             }),

@@ -2,10 +2,12 @@ import { type ReactNode, type RefObject, useEffect, useMemo, useRef, useState } 
 import { Link, Redirect, useLocation, useSearch } from "wouter";
 import type { Service } from "../../../../model/api/responses.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
-import { Badge } from "../components/common.tsx";
+import { Badge, LoadingOrError } from "../components/common.tsx";
+import { Callout } from "../components/resource/callout.tsx";
 import { Dialog } from "../components/ui/dialog.tsx";
 import { Form } from "../components/ui/form.tsx";
 import { PageHeader } from "../components/ui/layout.tsx";
+import { getDrafts, useSavedDraft } from "../data/drafts.ts";
 import { useClusterSelector } from "../data/live.ts";
 import { getServicePath } from "../data/navigation.ts";
 import { Basics, withStack } from "./basics.tsx";
@@ -23,13 +25,30 @@ import { type Draft, useSubmission } from "./use-submission.ts";
 const noImageOptions: ImageOptions = { pullsLatest: false, username: "", password: "" };
 
 /** The form for a service. `service` is undefined for a new service. */
-export function ServiceEditor({ service: opened }: { readonly service: Service | undefined }): ReactNode {
+export function ServiceEditor({ service }: { readonly service: Service | undefined }): ReactNode {
+  const stack = new URLSearchParams(useSearch()).get("stack") ?? "";
+  const draftName = service === undefined ? `new service ${stack}` : `service ${service.ID}`;
+  const saved = useSavedDraft<Draft>(draftName);
+  if (saved === undefined) return <LoadingOrError />;
+  return <ServiceForm key={saved.id} opened={service} draftName={draftName} saved={saved.draft} />;
+}
+
+interface ServiceFormProps {
+  readonly opened: Service | undefined;
+  readonly draftName: string;
+  readonly saved: Draft | undefined;
+}
+
+function ServiceForm({ opened, draftName, saved }: ServiceFormProps): ReactNode {
   const blankForm = useBlankForm();
-  const [draft, setDraft] = useState<Draft>(() => ({
-    service: opened,
-    form: opened === undefined ? blankForm : toForm(opened.Spec),
-    imageOptions: noImageOptions,
-  }));
+  const [draft, setDraft] = useState<Draft>(
+    () =>
+      saved ?? {
+        service: opened,
+        form: opened === undefined ? blankForm : toForm(opened.Spec),
+        imageOptions: noImageOptions,
+      },
+  );
   const { service, form, imageOptions, concurrent } = draft;
   const base = service?.Spec ?? blankSpec;
   const original = useMemo(() => (base === blankSpec ? blankForm : toForm(base)), [base, blankForm]);
@@ -52,6 +71,11 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
   const errors = { ...(step.kind === "editing" && step.errors), ...localErrors };
   const editor: Editor = { form, setForm: (changed) => change({ form: changed }), errors, choices };
   const isDirty = JSON.stringify([form, imageOptions]) !== JSON.stringify([original, noImageOptions]);
+  const isUnsent = isDirty && step.kind !== "applied";
+  useEffect(
+    () => (isUnsent ? getDrafts().write(draftName, draft) : getDrafts().remove(draftName)),
+    [isUnsent, draftName, draft],
+  );
   const path = service === undefined ? "/services" : getServicePath({ id: service.ID, name: base.Name });
   const formError = step.kind === "editing" ? (errors[formErrorLocation] ?? submission.error) : "";
   return (
@@ -62,6 +86,7 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
         status={isStopped(base) && <Badge tone="off">stopped</Badge>}
       />
       <Form ref={element} onSubmit={submission.review} onInvalidCapture={expandSections}>
+        {saved !== undefined && isDirty && <Callout level="info">Your earlier input was restored.</Callout>}
         {concurrent !== undefined && step.kind === "editing" && <ConcurrentChangeNotice {...concurrent} />}
         <Basics {...{ base, editor, imageOptions }} setImageOptions={(options) => change({ imageOptions: options })} />
         <Sections editor={editor} original={original} />
@@ -89,7 +114,11 @@ export function ServiceEditor({ service: opened }: { readonly service: Service |
           onClose={submission.edit}
         />
       )}
-      {step.kind === "applied" ? <Result {...step.saved} /> : isDirty && <LeaveGuard />}
+      {step.kind === "applied" ? (
+        <Result {...step.saved} />
+      ) : (
+        isDirty && <LeaveGuard onDiscard={() => getDrafts().remove(draftName)} />
+      )}
     </div>
   );
 }

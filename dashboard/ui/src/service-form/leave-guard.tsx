@@ -6,7 +6,7 @@ import { interceptHistoryTraversal } from "./history-traversal.ts";
  * While this component is rendered, the user must confirm before leaving the page. The router cannot block a
  * navigation, so this component intercepts the History API.
  */
-export function LeaveGuard(): ReactNode {
+export function LeaveGuard({ onDiscard }: { readonly onDiscard: () => void }): ReactNode {
   const [pending, setPending] = useState<{ readonly leave: () => void }>();
   useLayoutEffect(() => {
     const { href } = location;
@@ -42,13 +42,17 @@ export function LeaveGuard(): ReactNode {
   }, []);
   if (pending === undefined) return undefined;
   const cancelNavigation = (): void => setPending(undefined);
+  const discard = (): void => {
+    onDiscard();
+    pending.leave();
+  };
   return (
     <Dialog title="Discard your changes?" description="Your changes have not been applied." onClose={cancelNavigation}>
       <menu>
         <button type="button" onClick={cancelNavigation}>
           Keep editing
         </button>
-        <button type="button" className="danger" onClick={pending.leave}>
+        <button type="button" className="danger" onClick={discard}>
           Discard changes
         </button>
       </menu>

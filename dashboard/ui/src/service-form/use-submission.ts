@@ -1,10 +1,11 @@
 import { useState } from "react";
-import { ApiError, UnavailableError } from "../../../../client/api/api.ts";
+import { type Api, ApiError, ignoreNotFound, UnavailableError } from "../../../../client/api/api.ts";
 import type { Service } from "../../../../model/api/responses.ts";
 import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { describeChanges } from "../../../../model/service/spec-change.ts";
 import { createBrowserContext } from "../compose/context.ts";
+import { toSentence } from "../data/error-text.ts";
 import { useOperation } from "../data/use-operation.ts";
 import type { ConcurrentChange } from "./review.tsx";
 import { blankSpec, type Errors, type Form } from "./spec/form.ts";
@@ -48,7 +49,7 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
 
   const review = async (signal: AbortSignal): Promise<void> => {
     const { api } = createBrowserContext(undefined, signal);
-    const current = draft.service && (await api.get<Service>(`/services/${draft.service.ID}`));
+    const current = draft.service && (await fetchService(api, draft.service));
     const merged = current === undefined ? draft : rebase(draft, current, catalog);
     signal.throwIfAborted();
     setDraft(merged);
@@ -65,8 +66,9 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
   };
 
   const apply = async (request: Request, signal: AbortSignal): Promise<void> => {
+    const { api } = createBrowserContext(undefined, signal);
     try {
-      const saved = await sendRequest(createBrowserContext(undefined, signal).api, draft.service, request);
+      const saved = await sendRequest(api, draft.service, request);
       setStep({ kind: "applied", saved });
     } catch (reason) {
       if (signal.aborted || reason instanceof UnavailableError) throw reason;
@@ -74,10 +76,10 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
         if (String(reason).includes("modified concurrently")) return await review(signal);
         throw reason;
       }
-      const message = reason.reason.replace(/^rpc error: code = \w+ desc = /, "");
-      const errors = locateServerError(message, draft.form, catalog);
-      if (errors[formErrorLocation] !== undefined) throw new Error(message, { cause: reason });
-      setStep({ kind: "editing", errors });
+      if (reason.status === 404 && draft.service) await fetchService(api, draft.service);
+      const [location = formErrorLocation] = Object.keys(locateServerError(reason.reason, draft.form, catalog));
+      if (location === formErrorLocation) throw reason;
+      setStep({ kind: "editing", errors: { [location]: toSentence(reason.reason) } });
     }
   };
 
@@ -93,6 +95,13 @@ export function useSubmission(draft: Draft, setDraft: (draft: Draft) => void, ca
       setStep(editing);
     },
   };
+}
+
+async function fetchService(api: Api, { ID, Spec }: Service): Promise<Service> {
+  const current = await ignoreNotFound(api.get<Service>(`/services/${ID}`));
+  if (current === undefined)
+    throw new Error(`Service ${Spec.Name} was removed while you were editing it, so your changes cannot be applied.`);
+  return current;
 }
 
 /** Turns off `pullsLatest` if the user has changed the image, because the form hides that option in this case. */

@@ -69,6 +69,8 @@ test("finishes a deploy without its page, lists it in the history, rolls it back
   await dialog.getByText("1 to restart.").waitFor();
   expect([getImage(), await user.findAxeViolations()]).toEqual([expect.stringContaining("web:1.5"), []]);
   await user.press("Roll back", dialog);
+  await user.waitForText("Rolling shop back to revision 1");
+  await user.open("History");
   await newest.getByText("rollback to revision 1").waitFor();
   expect(getImage()).toContain("web:1.4");
   finish();

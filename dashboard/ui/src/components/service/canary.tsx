@@ -34,7 +34,7 @@ export function isCanaryHeld({ update }: LiveService): boolean {
  * Compares the replicas with the canary tasks while an update waits for promotion. Offers actions to promote or roll
  * back the update.
  */
-export function CanaryPanel({ row }: { readonly row: ServiceRow }): ReactNode {
+export function CanaryPanel({ row, isNamed }: { readonly row: ServiceRow; readonly isNamed?: boolean }): ReactNode {
   const { service } = row;
   const { id, update, updatedAt } = service;
   const { data: details, error } = useFetch<Service>(`/services/${id}`, updatedAt);
@@ -57,7 +57,7 @@ export function CanaryPanel({ row }: { readonly row: ServiceRow }): ReactNode {
   const title = canary?.receivesTraffic === false ? "Blue-green update" : "Canary update";
   return (
     <Card
-      title={title}
+      title={isNamed === true ? `${title} of ${service.name}` : title}
       className={tone === "bad" ? "canary is-failed" : "canary"}
       description={description}
       actions={actions}

@@ -2,22 +2,17 @@ import { History } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import { describeMessage } from "../../../../../client/stack/revisions.ts";
-import type { StackRevisionDetails, StackRevisionSummary } from "../../../../../model/stack/api.ts";
+import type { StackRevisionSummary } from "../../../../../model/stack/api.ts";
 import { RollbackDialog } from "../../compose/lazy.ts";
 import { usePermission } from "../../data/permission.ts";
-import { usePolling } from "../../data/use-polling.ts";
 import { LazyBoundary } from "../boundary.tsx";
 import { LoadingOrError } from "../common.tsx";
 import { formatDateTime } from "../format.ts";
 import { EmptyState } from "../ui/layout.tsx";
 import { RequestErrors } from "../volume/shared.tsx";
-import {
-  describeAction,
-  getRevisionPath,
-  isRestorable,
-  RevisionBadges,
-  revisionPollIntervalMs,
-} from "./revision-text.tsx";
+import { ServiceStates } from "./outcome.tsx";
+import { describeAction, getRevisionPath, isRestorable, RevisionBadges } from "./revision-text.tsx";
+import { useRevision, useRevisions } from "./use-revisions.ts";
 import "../service/history.css";
 
 const maxNames = 8;
@@ -26,12 +21,7 @@ const maxNames = 8;
 export function StackHistory({ stack }: { readonly stack: string }): ReactNode {
   const [target, setTarget] = useState<number>();
   const mayDeploy = usePermission("deploy", stack);
-  const path = `/skein/v1/stacks/${encodeURIComponent(stack)}/revisions`;
-  const { data, error, isNotFound } = usePolling<readonly StackRevisionSummary[]>(
-    path,
-    String(target),
-    revisionPollIntervalMs,
-  );
+  const { data, error, isNotFound } = useRevisions(stack);
   if (isNotFound === true || data?.length === 0)
     return (
       <EmptyState icon={History} title="No revisions">
@@ -70,7 +60,7 @@ export function StackHistory({ stack }: { readonly stack: string }): ReactNode {
                   <p>{failure}</p>
                 </div>
               )}
-              {index === 0 && State !== "succeeded" && <ServiceStates path={`${path}/${number}`} />}
+              {index === 0 && State !== "succeeded" && <RevisionProgress stack={stack} number={number} />}
             </li>
           );
         })}
@@ -97,22 +87,13 @@ function describeRevision(stack: string, revision: StackRevisionSummary): string
     .join(" · ");
 }
 
-/** Shows how far an unfinished or failed revision has come. */
-function ServiceStates({ path }: { readonly path: string }): ReactNode {
-  const { data, error } = usePolling<StackRevisionDetails>(path, "", revisionPollIntervalMs);
+function RevisionProgress({ stack, number }: { readonly stack: string; readonly number: number }): ReactNode {
+  const { data, error } = useRevision(stack, number);
   if (data === undefined) return <LoadingOrError error={error} />;
-  const describeSpec = (number: number): string => (number === 0 ? "a modified spec" : `revision ${number}`);
   return (
-    <ul className="revision-text" aria-label="Services">
-      {data.Services.filter(({ Effect, State }) => Effect !== "keep" || State !== "converged").map(
-        ({ Name, State, Runs }) => (
-          <li key={Name}>
-            <b>{Name}</b> {State}
-            {Runs.length > 0 && <span className="soft"> · runs {Runs.map(describeSpec).join(" and ")}</span>}
-          </li>
-        ),
-      )}
-      {data.WaitingFor !== undefined && <li className="soft">Waiting for {data.WaitingFor}</li>}
-    </ul>
+    <>
+      <ServiceStates revision={data} />
+      {data.WaitingFor !== undefined && <p className="revision-text soft">Waiting for {data.WaitingFor}</p>}
+    </>
   );
 }

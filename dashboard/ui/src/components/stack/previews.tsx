@@ -5,6 +5,7 @@ import type { PreviewSummary } from "../../../../../model/stack/preview.ts";
 import { getStackNames } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
 import { useRelativeTime } from "../../data/time.ts";
+import type { FetchState } from "../../data/use-fetch.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { StackLink } from "../common.tsx";
 import { formatDateTime } from "../format.ts";
@@ -12,10 +13,10 @@ import { RouteUrl } from "../route/route-url.tsx";
 import { Table } from "../table.tsx";
 
 /** Polls, because a deploy can renew a preview without changing any service. */
-export function usePreviews(): readonly PreviewSummary[] {
+export function usePreviews(): FetchState<readonly PreviewSummary[]> {
   const stacks = getStackNames(useCluster());
-  const { data = [] } = usePolling<readonly PreviewSummary[]>(previewsPath, stacks.join());
-  return data.filter(({ Name }) => stacks.includes(Name));
+  const { data, error } = usePolling<readonly PreviewSummary[]>(previewsPath, stacks.join());
+  return { data: data?.filter(({ Name }) => stacks.includes(Name)), error };
 }
 
 export function PreviewExpiry({ preview: { State, ExpiresAt } }: { readonly preview: PreviewSummary }): ReactNode {

@@ -5,10 +5,7 @@ import type { StackRevisionState, StackRevisionSummary } from "../../../../../mo
 import { getStackPath } from "../../data/navigation.ts";
 import { Badge, type Tone } from "../common.tsx";
 
-/** A revision can finish without a change to any service, so the live updates are not enough. */
-export const revisionPollIntervalMs = 2_000;
-
-const tones: Readonly<Record<StackRevisionState, Tone>> = {
+export const revisionTones: Readonly<Record<StackRevisionState, Tone>> = {
   deploying: "busy",
   paused: "busy",
   succeeded: "good",
@@ -30,7 +27,7 @@ interface RevisionProps {
 export function RevisionBadges({ revision: { State, Running = [] }, history }: RevisionProps): ReactNode {
   return (
     <>
-      <Badge tone={tones[State]}>{State}</Badge>
+      <Badge tone={revisionTones[State]}>{State}</Badge>
       {Running.length > 0 &&
         (isPartlyRunning(history) ? <Badge tone="busy">partly running</Badge> : <Badge tone="good">running</Badge>)}
     </>

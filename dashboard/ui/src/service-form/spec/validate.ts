@@ -74,10 +74,10 @@ function locateMessage(message: string, form: Form, catalog: Catalog): string | 
     const row = getRows(form, list).findLast(({ values }) => matches(values));
     return row && getRowLocation(list, row, column);
   };
-  if (/^(?:meta: )?name must|name conflicts with|permission to create service/.test(message)) return "name";
+  if (/(?:^|desc = )(?:meta: )?name must|name conflicts with|permission to create service/.test(message)) return "name";
   if (/permission to put service/.test(message)) return "stack";
   if (/(?:failed to resolve|pushed) image /.test(message)) return "image";
-  const label = /(?:^|: )label ([\w.-]*\w)/.exec(message)?.[1] ?? /\buse (skein\.[\w.-]*\w)/.exec(message)?.[1];
+  const label = /(?:^|[:=] )label ([\w.-]*\w)/.exec(message)?.[1] ?? /\buse (skein\.[\w.-]*\w)/.exec(message)?.[1];
   const route = splitRouteLabel(label ?? "");
   const network = catalog.network.find(({ id, name }) =>
     [`network ${id} `, `network ${name} `, `network ${name}:`, `the ${name} network`].some((text) =>
