@@ -46,7 +46,7 @@ export const requirements = {
   curl: defineRequirement("curl", "ingress tests", ["curl", "curl", "curl", "curl"]),
   h2load: defineRequirement("h2load", "the ingress benchmark", ["nghttp2-client", "nghttp2", "nghttp2", "nghttp2"]),
   luacheck: defineRequirement("luacheck", "linting Lua scripts", ["lua-check", "luacheck", "luacheck", "luacheck"]),
-  registry: defineRequirement("docker-registry", "the delivery benchmark", [
+  registry: defineRequirement("docker-registry", "registry tests", [
     "docker-registry",
     "docker-distribution",
     "distribution",
