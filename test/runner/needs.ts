@@ -82,6 +82,7 @@ export const needsByFile: Readonly<Record<string, readonly Need[]>> = {
   "test/e2e/databases/two-servers.long.ts": ["Debian mirror", "postgresql", "curl", "restic", "rsync", "haproxy"],
   "test/e2e/databases/patroni/shop.ts": ["Debian mirror", "postgresql", "restic"],
   "test/e2e/ingress/public-address.long.ts": ["knot", "unbound", "keepalived", "curl"],
+  "test/e2e/monitoring/dashboard-deploys.long.ts": ["registry", "pebble", "haproxy", "curl"],
   "test/e2e/recovery/reboots.long.ts": ["curl", "haproxy"],
   "test/e2e/tools/ansible.long.ts": ["ansible", "dockerPy"],
   "test/e2e/upgrade/old-versions.long.ts": ["age"],
