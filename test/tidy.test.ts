@@ -52,6 +52,7 @@ describe("imports only from the directories that the table allows", () => {
   test.each(Object.keys(mayImport))("%s", (area) => {
     const wrong = files
       .filter(({ file }) => getDirectory(file) === area && !isTest(file))
+      .map(({ file, text }) => ({ file, text: area === "model" ? withoutSchemaTypeImports(text) : text }))
       .flatMap(({ file, text }) => listImports(file, text).map((target) => ({ file, target })))
       .filter(({ target }) => !isImportAllowed(area, getDirectory(target)))
       .map(({ file, target }) => `${file} imports ${target}`);
@@ -328,6 +329,11 @@ function isInModel(target: string): boolean {
 
 function withoutTypeImports(text: string): string {
   return text.replace(/^import type [^;]*;$/gm, "");
+}
+
+/** `model/` may infer a type from its parser. Such an import loads no code. */
+function withoutSchemaTypeImports(text: string): string {
+  return text.replace(/^import type [^;]*"\.\.\/parse\/[^;]*;$/gm, "");
 }
 
 function withoutComments(text: string): string {

@@ -1,3 +1,6 @@
+import type { authorizationResponseSchema, loginRequestSchema } from "../parse/oidc-request.ts";
+import type { Parsed } from "../parse/schema.ts";
+
 /* The requests and responses of sign-in with OpenID Connect. */
 
 /** `GET /skein/v1/login`, which needs no credentials. */
@@ -13,24 +16,10 @@ export interface AuthorizationEndpoint {
   readonly URL: string;
 }
 
-export interface AuthorizationResponse {
-  /** The URL to which the provider has redirected the browser, with its query. */
-  readonly URL: string;
-  readonly State: string;
-  readonly Nonce: string;
-  readonly CodeVerifier: string;
-}
+export type AuthorizationResponse = Parsed<typeof authorizationResponseSchema>;
 
 /** `POST /skein/v1/login`. The response has the `ID` of the session. */
-export interface LoginRequest {
-  /** The credential that the client has generated for the session. */
-  readonly Credential: { readonly Kind: "certificate" | "token"; readonly Digest: string };
-  readonly Grant?: string;
-  /** For a pipeline. */
-  readonly IDToken?: string;
-  /** For a person. */
-  readonly Authorization?: AuthorizationResponse;
-}
+export type LoginRequest = Parsed<typeof loginRequestSchema>;
 
 /** `GET /skein/v1/oidc`. */
 export interface OidcSettings extends LoginOptions {

@@ -1,3 +1,6 @@
+import type { filesReplySchema, repositoryFileSchema } from "../parse/backup/directory.ts";
+import type { Parsed } from "../parse/schema.ts";
+
 /*
  * The path of a directory target can be a share that all nodes mount, a separate directory on each node, or the empty
  * mount point of a share. The nodes report what they find there, so that the leader can distinguish these cases. The
@@ -32,20 +35,9 @@ export interface FilesQuery extends DirectoryQuery {
   readonly offset?: number;
 }
 
-export interface FilesReply {
-  /** A hash of the names of the keys and snapshots. Absent if the repository does not exist. */
-  readonly fingerprint?: string;
-  readonly files: readonly RepositoryFile[];
-  /** Set if more snapshots follow. */
-  readonly nextOffset?: number;
-}
+export type FilesReply = Parsed<typeof filesReplySchema>;
 
 /** A file as restic has stored it. Only the repository's password can decrypt it. */
-export interface RepositoryFile {
-  /** Matches `repositoryFilePattern`. */
-  readonly name: string;
-  /** Standard base64. */
-  readonly data: string;
-}
+export type RepositoryFile = Parsed<typeof repositoryFileSchema>;
 
 export const repositoryFilePattern = /^(config|(keys|snapshots)\/[0-9a-f]{64})$/;

@@ -1,3 +1,6 @@
+import type { imageCopySchema, imageStoreReportSchema } from "../parse/image-message.ts";
+import type { Parsed } from "../parse/schema.ts";
+
 /*
  * The messages that nodes exchange for the image store: reports of which images a node has, and the channels that
  * transfer blobs.
@@ -11,25 +14,9 @@ export interface ImageStoreQuery {
   readonly waitMs: number;
 }
 
-export interface ImageStoreReport {
-  /** A value that changes whenever `images` changes, even if the node restarts in between. */
-  readonly version: string;
-  /** One entry for each assigned image with `isTarget`. An image is left out until the node has checked its files. */
-  readonly images: readonly ImageCopy[];
-}
+export type ImageStoreReport = Parsed<typeof imageStoreReportSchema>;
 
-export interface ImageCopy {
-  readonly digest: string;
-  /** `complete`: every blob is verified and flushed to disk. `failed`: the last attempt failed, and the node retries. */
-  readonly state: "complete" | "fetching" | "failed";
-  /**
-   * The number of blobs that the node has. Set if the state is `complete`. The count is used to detect an outdated
-   * report, because a cached image gets more blobs when a platform is added.
-   */
-  readonly blobCount?: number;
-  /** The error message, if the state is `failed`. */
-  readonly error?: string;
-}
+export type ImageCopy = Parsed<typeof imageCopySchema>;
 
 /**
  * The channel for downloading a blob from a node. The node closes the channel with an error if it does not have the

@@ -1,3 +1,6 @@
+import type { probeResultSchema } from "../parse/doctor-message.ts";
+import type { Parsed } from "../parse/schema.ts";
+
 /* Message types exchanged by the leader, the nodes and `skein doctor`. */
 
 /** These checks cover the production checklist. They concern the cluster's settings instead of its servers. */
@@ -72,15 +75,7 @@ export const probeKinds = {
 } as const satisfies Record<string, DoctorCheck>;
 export type ProbeKind = keyof typeof probeKinds;
 
-export interface ProbeResult {
-  readonly kind: ProbeKind;
-  /** The id of the node at the other end of the probe. */
-  readonly peer?: string;
-  /** The probe target in human-readable form: a port, an address or a name. */
-  readonly subject: string;
-  /** The error, or absent if the probe succeeded. */
-  readonly failure?: string;
-}
+export type ProbeResult = Parsed<typeof probeResultSchema>;
 
 /**
  * The failure values that the leader uses for its diagnosis. Nodes send these exact strings, so the strings must not

@@ -63,9 +63,18 @@ export function parseComposeProjects(json: unknown): readonly ComposeProject[] {
   return readList(objectSchema<ComposeProject>(fields, { defaults }), json);
 }
 
+export const unusedComposeVolumeSchema = objectSchema(
+  {
+    name,
+    project: name,
+    /** The volume's key in the compose file. */
+    key: name,
+  },
+  { defaults: { name: "", project: "", key: "" } },
+);
+
 export function parseUnusedComposeVolumes(json: unknown): readonly UnusedComposeVolume[] {
-  const defaults = { name: "", project: "", key: "" };
-  return readList(objectSchema<UnusedComposeVolume>({ name, project: name, key: name }, { defaults }), json);
+  return readList(unusedComposeVolumeSchema, json);
 }
 
 function readList<Item>(item: Field<Item>, json: unknown): readonly Item[] {

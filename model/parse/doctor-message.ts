@@ -5,15 +5,20 @@ import { boundedString, choice, integer, list, objectSchema, readDocument } from
 
 const shortString = boundedString(1_000);
 const kind = choice(...(Object.keys(probeKinds) as ProbeKind[])); // The cast is needed because Object.keys loses the key type.
-const result = objectSchema<ProbeResult>(
-  { kind, peer: shortString, subject: shortString, failure: shortString },
+export const probeResultSchema = objectSchema(
+  {
+    kind,
+    /** The id of the node at the other end of the probe. */
+    peer: shortString,
+    /** The probe target in human-readable form: a port, an address or a name. */
+    subject: shortString,
+    /** The error, or absent if the probe succeeded. */
+    failure: shortString,
+  },
   { defaults: { kind: "mesh", subject: "" } },
 );
-const replySchema = objectSchema<{ results: readonly ProbeResult[] }>(
-  { results: list(result, 500) },
-  { defaults: { results: [] } },
-);
-const timeSchema = objectSchema<{ now: number }>({ now: integer }, { defaults: { now: 0 } });
+const replySchema = objectSchema({ results: list(probeResultSchema, 500) }, { defaults: { results: [] } });
+const timeSchema = objectSchema({ now: integer }, { defaults: { now: 0 } });
 
 export function parseProbeResults(json: unknown): readonly ProbeResult[] {
   return readDocument(replySchema, json).results;

@@ -4,7 +4,7 @@ import { invalid } from "../../base/error.ts";
 import { type AccessRole, accessRoles, type Grant } from "../cluster/access.ts";
 import type { OidcProvider } from "../cluster/oidc.ts";
 import { parseClaimRule } from "./claim-rule.ts";
-import { choice, count, type Field, flag, labels, list, objectSchema, readDocument, text } from "./schema.ts";
+import { choice, count, flag, labels, list, objectSchema, type Parsed, readDocument, text } from "./schema.ts";
 
 /**
  * The maximum number of stacks per grant. A long stack list would slow down requests, because the caller's permissions
@@ -13,21 +13,7 @@ import { choice, count, type Field, flag, labels, list, objectSchema, readDocume
 const maxStacks = 100;
 
 /** The body of `POST /skein/v1/access`. */
-interface GrantRequest {
-  readonly Name: string;
-  readonly Role?: AccessRole;
-  readonly Stacks?: readonly string[];
-  readonly Privileged?: boolean;
-  /** In nanoseconds, like all durations in Docker's API. */
-  readonly ExpiresIn?: number;
-  readonly Credential: {
-    readonly Kind?: "certificate" | "token" | "oidc";
-    readonly Digest: string;
-    readonly Claims?: Readonly<Record<string, string>>;
-    /** The issuer of a pipeline's ID tokens. */
-    readonly Issuer?: string;
-  };
-}
+type GrantRequest = Parsed<typeof grantRequest>;
 
 /** Parses a grant request. Throws BAD_REQUEST for wrong types and INVALID for invalid values. */
 export function parseGrantRequest(json: unknown, now: Instant, provider?: OidcProvider): Omit<Grant, "id" | "meta"> {
@@ -75,17 +61,24 @@ function validateStacks(stacks: readonly string[], role: AccessRole): void {
   if (problem !== undefined) throw invalid(`Stacks: ${problem}`);
 }
 
-const credential: Field<GrantRequest["Credential"]> = objectSchema<GrantRequest["Credential"]>(
-  { Kind: choice("certificate", "token", "oidc"), Digest: text, Claims: labels, Issuer: text },
+const credential = objectSchema(
+  {
+    Kind: choice("certificate", "token", "oidc"),
+    Digest: text,
+    Claims: labels,
+    /** The issuer of a pipeline's ID tokens. */
+    Issuer: text,
+  },
   { defaults: { Digest: "" } },
 );
 
-const grantRequest: Field<GrantRequest> = objectSchema<GrantRequest>(
+const grantRequest = objectSchema(
   {
     Name: text,
     Role: choice(...accessRoles),
     Stacks: list(text, maxStacks),
     Privileged: flag,
+    /** In nanoseconds, like all durations in Docker's API. */
     ExpiresIn: count,
     Credential: credential,
   },

@@ -1,4 +1,4 @@
-import type { ImageCopy, ImageStoreReport } from "../image/node-protocol.ts";
+import type { ImageStoreReport } from "../image/node-protocol.ts";
 import { sanitizeText } from "./node-message.ts";
 import { boundedString, choice, count, type Field, list, objectSchema, readDocument, text } from "./schema.ts";
 
@@ -14,17 +14,33 @@ const error: Field<string> = {
   read: (value, path) => sanitizeText((text.read(value, path) ?? "").slice(0, maxErrorLength)),
 };
 
-const copy = objectSchema<ImageCopy>(
-  { digest: boundedString(100), state: choice("complete", "fetching", "failed"), blobCount: count, error },
+export const imageCopySchema = objectSchema(
+  {
+    digest: boundedString(100),
+    /** `complete`: every blob is verified and flushed to disk. `failed`: the last attempt failed, and the node retries. */
+    state: choice("complete", "fetching", "failed"),
+    /**
+     * The number of blobs that the node has. Set if the state is `complete`. The count is used to detect an outdated
+     * report, because a cached image gets more blobs when a platform is added.
+     */
+    blobCount: count,
+    /** The error message, if the state is `failed`. */
+    error,
+  },
   { defaults: { digest: "", state: "fetching" } },
 );
 
-const report = objectSchema<ImageStoreReport>(
-  { version: boundedString(200), images: list(copy, maxReportedCopies) },
+export const imageStoreReportSchema = objectSchema(
+  {
+    /** A value that changes whenever `images` changes, even if the node restarts in between. */
+    version: boundedString(200),
+    /** One entry for each assigned image with `isTarget`. An image is left out until the node has checked its files. */
+    images: list(imageCopySchema, maxReportedCopies),
+  },
   { defaults: { version: "", images: [] } },
 );
 
 /** Parses a node's untrusted reply. Throws BAD_REQUEST. */
 export function parseImageStoreReport(reply: unknown): ImageStoreReport {
-  return readDocument(report, reply);
+  return readDocument(imageStoreReportSchema, reply);
 }

@@ -146,7 +146,7 @@ const networkSpec = objectSchema<NetworkSpec>(
     Ingress: flag,
     Options: labels,
     IPAM: ipam,
-    ConfigFrom: objectSchema<{ readonly Network: string }>({ Network: text }, { defaults: { Network: "" } }),
+    ConfigFrom: objectSchema({ Network: text }, { defaults: { Network: "" } }),
   },
   {
     defaults: {

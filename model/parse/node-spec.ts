@@ -28,14 +28,7 @@ function parseEnum<Word extends string>(field: string, value: string, allowedVal
   return matchingValue;
 }
 
-interface RawSpec {
-  readonly Name?: string;
-  readonly Labels: NodeSpec["Labels"];
-  readonly Role: string;
-  readonly Availability: string;
-}
-
-const rawSpecSchema = objectSchema<RawSpec>(
+const rawSpecSchema = objectSchema(
   { Name: text, Labels: keepZero(labels), Role: text, Availability: text },
   { defaults: { Labels: {}, Role: "", Availability: "" } },
 );

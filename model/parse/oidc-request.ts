@@ -1,6 +1,6 @@
 import { nanosPerMs } from "../../base/clock.ts";
 import { invalid } from "../../base/error.ts";
-import type { AuthorizationResponse, LoginRequest } from "../api/login.ts";
+import type { LoginRequest } from "../api/login.ts";
 import type { OidcProvider } from "../cluster/oidc.ts";
 import { parseIssuer } from "./claim-rule.ts";
 import { boundedString, choice, count, list, objectSchema, readDocument, text } from "./schema.ts";
@@ -8,21 +8,13 @@ import { boundedString, choice, count, list, objectSchema, readDocument, text } 
 const hourMs = 3_600_000;
 
 /** The body of `POST /skein/v1/oidc`. */
-interface ProviderRequest {
-  readonly Issuer?: string;
-  readonly ClientID?: string;
-  readonly ClientSecret?: string;
-  readonly Scopes?: readonly string[];
-  /** In nanoseconds. */
-  readonly SessionLifetime?: number;
-}
-
-const providerRequest = objectSchema<ProviderRequest>(
+const providerRequest = objectSchema(
   {
     Issuer: text,
     ClientID: text,
     ClientSecret: text,
     Scopes: list(text, 20),
+    /** In nanoseconds. */
     SessionLifetime: count,
   },
   { defaults: {} },
@@ -60,24 +52,35 @@ export function parseProviderRequest(json: unknown, current: OidcProvider | unde
 
 const longText = boundedString(32_768);
 
-const loginRequest = objectSchema<LoginRequest>(
+export const authorizationResponseSchema = objectSchema(
   {
-    Credential: objectSchema<LoginRequest["Credential"]>(
+    /** The URL to which the provider has redirected the browser, with its query. */
+    URL: longText,
+    State: text,
+    Nonce: text,
+    CodeVerifier: text,
+  },
+  { defaults: { URL: "", State: "", Nonce: "", CodeVerifier: "" } },
+);
+
+export const loginRequestSchema = objectSchema(
+  {
+    /** The credential that the client has generated for the session. */
+    Credential: objectSchema(
       { Kind: choice("certificate", "token"), Digest: text },
       { defaults: { Kind: "token", Digest: "" } },
     ),
     Grant: text,
+    /** For a pipeline. */
     IDToken: longText,
-    Authorization: objectSchema<AuthorizationResponse>(
-      { URL: longText, State: text, Nonce: text, CodeVerifier: text },
-      { defaults: { URL: "", State: "", Nonce: "", CodeVerifier: "" } },
-    ),
+    /** For a person. */
+    Authorization: authorizationResponseSchema,
   },
   { defaults: { Credential: { Kind: "token", Digest: "" } } },
 );
 
 export function parseLoginRequest(json: unknown): LoginRequest {
-  const request = readDocument(loginRequest, json);
+  const request = readDocument(loginRequestSchema, json);
   const { Credential, IDToken, Authorization } = request;
   if (!/^[0-9a-f]{64}$/.test(Credential.Digest))
     throw invalid("Credential.Digest: must be the lowercase hex SHA-256 digest of a new public key or token");

@@ -1,8 +1,13 @@
 import type { PreviewOptions } from "../stack/preview.ts";
-import { count, type Field, flag, keepZero, objectSchema, readDocument } from "./schema.ts";
+import { count, flag, keepZero, objectSchema, readDocument } from "./schema.ts";
 
-export const previewOptionsSchema: Field<PreviewOptions> = objectSchema<PreviewOptions>(
-  { ExpiresInMs: keepZero(count), FromBackup: flag },
+export const previewOptionsSchema = objectSchema(
+  {
+    /** The default is the preview's previous lifetime, or three days. */
+    ExpiresInMs: keepZero(count),
+    /** While the preview is `restoring`, a deploy creates only the services that receive backups, without replicas. */
+    FromBackup: flag,
+  },
   { defaults: {} },
 );
 

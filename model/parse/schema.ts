@@ -22,18 +22,41 @@ export interface Field<Value> {
   isZero?(value: Value): boolean;
 }
 
+/** The type of the values that a parser returns. */
+export type Parsed<Schema> = Schema extends Field<infer Value> ? Value : never;
+
+/** Merges an intersection into one object type. Mapping over `keyof` keeps the comments of the fields. */
+type Flatten<Value> = { [Key in keyof Value]: Value[Key] };
+type ParsedFields<Schemas> = { readonly [Key in keyof Schemas]: Parsed<Schemas[Key]> };
+/** A field with a default is required, and every other field is optional. */
+type ParsedObject<Schemas, Defaulted extends keyof Schemas> = Flatten<
+  Pick<ParsedFields<Schemas>, Defaulted> & Partial<Omit<ParsedFields<Schemas>, Defaulted>>
+>;
+
 type RequiredKeys<Value> = { [Key in keyof Value]-?: object extends Pick<Value, Key> ? never : Key }[keyof Value];
 /** Requires a parser for every field, so that adding a field to the model without a parser is a compile error. */
 type Fields<Value> = { readonly [Key in keyof Value]-?: Field<Exclude<Value[Key], undefined>> };
-interface ObjectOptions<Value> {
+interface ObjectOptions<Defaults> {
   /** Default values for required fields that the user omits. */
-  readonly defaults: Pick<Value, RequiredKeys<Value>>;
+  readonly defaults: Defaults;
   /** The Docker fields that Skein does not support, each with the error to return if a request sets it. */
   readonly unsupported?: Readonly<Record<string, string>>;
 }
 
-/** Returns a parser for an object with the given fields. */
-export function objectSchema<Value extends object>(fields: Fields<Value>, options: ObjectOptions<Value>): Field<Value> {
+/** Returns a parser for an object with the given fields. `Parsed<typeof schema>` names the inferred type. */
+export function objectSchema<Schemas extends Record<keyof Schemas, Field<unknown>>, Defaulted extends keyof Schemas>(
+  fields: Schemas,
+  options: ObjectOptions<{ readonly [Key in Defaulted]: NoInfer<Parsed<Schemas[Key]>> }>,
+): Field<ParsedObject<Schemas, Defaulted>>;
+/** Checks the fields against a type that is declared elsewhere, such as a stored format or one of Docker's specs. */
+export function objectSchema<Value extends object>(
+  fields: Fields<Value>,
+  options: ObjectOptions<Pick<Value, RequiredKeys<Value>>>,
+): Field<Value>;
+export function objectSchema<Value extends object>(
+  fields: Fields<Value>,
+  options: ObjectOptions<object>,
+): Field<Value> {
   const names = Object.keys(fields);
   const entries = getFieldEntries(fields).map(([name, field]) => ({ name, field }));
   // Index each field by both its exact and its lowercase name. Most requests use Docker's exact casing, so most lookups

@@ -65,14 +65,8 @@ const networkAttachment: Field<NetworkAttachmentConfig> = objectSchema<
 
 export const genericResource: Field<GenericResource> = objectSchema<GenericResource>(
   {
-    NamedResourceSpec: objectSchema<{ readonly Kind: string; readonly Value: string }>(
-      { Kind: text, Value: text },
-      { defaults: { Kind: "", Value: "" } },
-    ),
-    DiscreteResourceSpec: objectSchema<{ readonly Kind: string; readonly Value: number }>(
-      { Kind: text, Value: integer },
-      { defaults: { Kind: "", Value: 0 } },
-    ),
+    NamedResourceSpec: objectSchema({ Kind: text, Value: text }, { defaults: { Kind: "", Value: "" } }),
+    DiscreteResourceSpec: objectSchema({ Kind: text, Value: integer }, { defaults: { Kind: "", Value: 0 } }),
   },
   { defaults: {} },
 );
@@ -108,25 +102,16 @@ const placement: Field<Placement> = objectSchema<Placement>(
   {
     Constraints: list(boundedString(limits.constraintLengthMax), limits.placementRulesMax),
     Preferences: list(
-      objectSchema<{ readonly Spread?: { readonly SpreadDescriptor: string } }>(
+      objectSchema(
         {
-          Spread: objectSchema<{ readonly SpreadDescriptor: string }>(
-            { SpreadDescriptor: text },
-            { defaults: { SpreadDescriptor: "" } },
-          ),
+          Spread: objectSchema({ SpreadDescriptor: text }, { defaults: { SpreadDescriptor: "" } }),
         },
         { defaults: {} },
       ),
       limits.preferencesMax,
     ),
     MaxReplicas: count,
-    Platforms: list(
-      objectSchema<{ readonly Architecture?: string; readonly OS?: string }>(
-        { Architecture: text, OS: text },
-        { defaults: {} },
-      ),
-      limits.placementRulesMax,
-    ),
+    Platforms: list(objectSchema({ Architecture: text, OS: text }, { defaults: {} }), limits.placementRulesMax),
   },
   { defaults: {} },
 );

@@ -25,37 +25,55 @@ const refreshCounts = list(
 );
 
 export function parseRefreshCounts(json: unknown): readonly RefreshCount[] {
-  const schema = objectSchema<{ readonly counts: readonly RefreshCount[] }>(
-    { counts: refreshCounts },
-    { defaults: { counts: [] } },
-  );
+  const schema = objectSchema({ counts: refreshCounts }, { defaults: { counts: [] } });
   return readDocument(schema, { counts: json }).counts;
 }
 
-export function parseStageReport(json: unknown): StageReport {
-  const volume = objectSchema<StageReport["volumes"][number]>(inspectedVolumeFields, {
-    defaults: { labels: {}, diskBytes: 0, isEmpty: false },
-  });
-  const fields = {
-    volumes: list(volume),
+export const stageReportSchema = objectSchema(
+  {
+    /** One entry for each volume, in the same order as `names`. */
+    volumes: list(objectSchema(inspectedVolumeFields, { defaults: { labels: {}, diskBytes: 0, isEmpty: false } })),
+    /** See `SourceReport`. */
     remappedRoot: text,
+    /** The ID of the last capture if the volumes have not changed since then. Otherwise empty. */
     unchangedSince: captureId,
     expectedPauseMs: keepZero(count),
-  };
-  const defaults = { volumes: [], remappedRoot: "", unchangedSince: "", expectedPauseMs: 0 };
-  return readDocument(objectSchema<StageReport>(fields, { defaults }), json);
+  },
+  { defaults: { volumes: [], remappedRoot: "", unchangedSince: "", expectedPauseMs: 0 } },
+);
+
+export function parseStageReport(json: unknown): StageReport {
+  return readDocument(stageReportSchema, json);
 }
 
+export const captureReportSchema = objectSchema(
+  {
+    pausedMs: count,
+    /** Empty on success. A failure is part of the report, because a failed capture has paused the task too. */
+    error: text,
+    /** Identifies the running containers that can write to the volumes, so it changes with each restart of the task. */
+    writers: captureId,
+  },
+  { defaults: { pausedMs: 0, error: "" } },
+);
+
 export function parseCaptureReport(json: unknown): CaptureReport {
-  const defaults = { pausedMs: 0, error: "" };
-  const fields = { pausedMs: count, error: text, writers: captureId };
-  return readDocument(objectSchema<CaptureReport>(fields, { defaults }), json);
+  return readDocument(captureReportSchema, json);
 }
+
+export const publishReportSchema = objectSchema(
+  {
+    /** The reason why the last restore point was not stored. */
+    historyError: text,
+    /** See `mayRefuse`. */
+    isRefused: flag,
+  },
+  { defaults: {} },
+);
 
 /** A node of the previous version responds with null. */
 export function parsePublishReport(json: unknown): PublishReport {
-  const schema = objectSchema<PublishReport>({ historyError: text, isRefused: flag }, { defaults: {} });
-  return readDocument(schema, json ?? {});
+  return readDocument(publishReportSchema, json ?? {});
 }
 
 export function parseRestorePoints(json: unknown): readonly RestorePoint[] {
@@ -70,31 +88,39 @@ export function parseRestorePoints(json: unknown): readonly RestorePoint[] {
     { id, reason, ...numbers, stack: volumeName, image: long, isLive: flag, parts: list(part, 100) },
     { defaults: { id: "", reason: "hourly", capturedAt: 0, storedAt: 0, bytes: 0, image: "", parts: [] } },
   );
-  const schema = objectSchema<{ readonly all: readonly RestorePoint[] }>(
-    { all: list(point, 1_000) },
-    { defaults: { all: [] } },
-  );
+  const schema = objectSchema({ all: list(point, 1_000) }, { defaults: { all: [] } });
   return readDocument(schema, { all: json }).all;
 }
 
 export function parseCaptureId(json: unknown): string {
-  const schema = objectSchema<{ readonly id: string }>({ id: captureId }, { defaults: { id: "" } });
+  const schema = objectSchema({ id: captureId }, { defaults: { id: "" } });
   return readDocument(schema, { id: json }).id;
 }
 
+export const installReportSchema = objectSchema(
+  {
+    /** The capture time of the installed generation. */
+    capturedAt: count,
+    /** The volumes that now hold the node's old copies, including those that an interrupted attempt has renamed. */
+    keptVolumes: list(text),
+  },
+  { defaults: { capturedAt: 0, keptVolumes: [] } },
+);
+
 export function parseInstallReport(json: unknown): InstallReport {
-  const defaults = { capturedAt: 0, keptVolumes: [] };
-  return readDocument(objectSchema<InstallReport>({ capturedAt: count, keptVolumes: list(text) }, { defaults }), json);
+  return readDocument(installReportSchema, json);
 }
 
+const storedVolume = objectSchema<StoredCopy["volumes"][number]>(
+  { name: volumeName, bytes: keepZero(count) },
+  { defaults: { name: "" } },
+);
+const copy = objectSchema<StoredCopy>(
+  { capturedAt: count, volumes: list(storedVolume, 100), stack: volumeName, refreshCounts },
+  { defaults: { capturedAt: 0, volumes: [] } },
+);
+export const storageReportSchema = objectSchema({ copy }, { defaults: {} });
+
 export function parseStorageReport(json: unknown): StorageReport {
-  const volume = objectSchema<StoredCopy["volumes"][number]>(
-    { name: volumeName, bytes: keepZero(count) },
-    { defaults: { name: "" } },
-  );
-  const copy = objectSchema<StoredCopy>(
-    { capturedAt: count, volumes: list(volume, 100), stack: volumeName, refreshCounts },
-    { defaults: { capturedAt: 0, volumes: [] } },
-  );
-  return readDocument(objectSchema<StorageReport>({ copy }, { defaults: {} }), json);
+  return readDocument(storageReportSchema, json);
 }

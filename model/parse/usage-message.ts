@@ -1,16 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
 import { maxSeries } from "../usage/history.ts";
 import { buildUsage } from "../usage/track.ts";
-import type {
-  Counters,
-  CurrentUsage,
-  HistoricalUsage,
-  HostUsage,
-  PackedSeries,
-  PackedTrack,
-  TaskUsage,
-  Usage,
-} from "../usage/usage.ts";
+import type { Counters, CurrentUsage, HistoricalUsage, PackedSeries, PackedTrack, Usage } from "../usage/usage.ts";
 import { boundedString, count, decimal, type Field, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* Parses node reports of CPU, memory, disk and network usage. Each function throws BAD_REQUEST on invalid input. */
@@ -48,16 +39,26 @@ const measurementFields = {
 };
 
 const emptyHostUsage = { usage: zeroUsage, counters: zeroUsage, diskSize: 0 };
-const hostUsageSchema = objectSchema<HostUsage>(
-  { ...measurementFields, diskSize: amount, imageStoreBytes: amount },
+export const hostUsageSchema = objectSchema(
+  {
+    ...measurementFields,
+    diskSize: amount,
+    /** The disk space that the image store uses on this node. Absent if the node stores no images. */
+    imageStoreBytes: amount,
+  },
   { defaults: emptyHostUsage },
 );
-const task = objectSchema<TaskUsage>(
-  { id, ...measurementFields, oomKills: count },
+export const taskUsageSchema = objectSchema(
+  {
+    id,
+    ...measurementFields,
+    /** The number of processes killed by the OOM killer. */
+    oomKills: count,
+  },
   { defaults: { id: "", usage: zeroUsage, counters: zeroUsage, oomKills: 0 } },
 );
-const currentUsageSchema = objectSchema<CurrentUsage>(
-  { machine: hostUsageSchema, tasks: list(task, maxSeries) },
+export const currentUsageSchema = objectSchema(
+  { machine: hostUsageSchema, tasks: list(taskUsageSchema, maxSeries) },
   { defaults: { machine: emptyHostUsage, tasks: [] } },
 );
 
@@ -67,7 +68,13 @@ const series = objectSchema<PackedSeries>(
   { task: id, service: id, hour: track, day: track },
   { defaults: { task: "", service: "", hour: emptyTrack, day: emptyTrack } },
 );
-const historicalUsageSchema = objectSchema<HistoricalUsage>(
-  { now: timestampField, machine: hostUsageSchema, series: list(series, maxSeries) },
+export const historicalUsageSchema = objectSchema(
+  {
+    /** The current time on the node's clock. The time steps in `series` use the same clock. */
+    now: timestampField,
+    /** The host's usage in the last minute. */
+    machine: hostUsageSchema,
+    series: list(series, maxSeries),
+  },
   { defaults: { now: 0, machine: emptyHostUsage, series: [] } },
 );

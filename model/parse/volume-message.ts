@@ -69,7 +69,4 @@ const usage = objectSchema<VolumeUsage>(
   { name, bytes: keepZero(count), containers: list(name) },
   { defaults: { name: "" } },
 );
-const usageReply = objectSchema<{ readonly volumes: readonly VolumeUsage[] }>(
-  { volumes: list(usage) },
-  { defaults: { volumes: [] } },
-);
+const usageReply = objectSchema({ volumes: list(usage) }, { defaults: { volumes: [] } });

@@ -2,6 +2,8 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { isAnonymousVolumeName } from "../cluster/volume.ts";
 import { stackLabel } from "../labels/affinity.ts";
+import type { unusedComposeVolumeSchema } from "../parse/compose-message.ts";
+import type { Parsed } from "../parse/schema.ts";
 import type { PortConfig } from "../service/spec.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import type { NamedLabels } from "./spec.ts";
@@ -58,12 +60,7 @@ export interface ComposeMount {
 }
 
 /** A volume that Compose has created, that has files, and that no running container mounts. */
-export interface UnusedComposeVolume {
-  readonly name: string;
-  readonly project: string;
-  /** The volume's key in the compose file. */
-  readonly key: string;
-}
+export type UnusedComposeVolume = Parsed<typeof unusedComposeVolumeSchema>;
 
 export type TakeoverPhase = "preparing" | "stopping" | "starting" | "done" | "undoing" | "undone" | "releasing";
 

@@ -2,6 +2,8 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { stackLabel } from "../labels/affinity.ts";
+import type { previewOptionsSchema } from "../parse/preview-options.ts";
+import type { Parsed } from "../parse/schema.ts";
 import type { Stack, StackView } from "./stack.ts";
 
 /*
@@ -29,12 +31,7 @@ export interface Preview {
   readonly removal?: { readonly at: Instant; readonly nodeIds: readonly NodeId[] };
 }
 
-export interface PreviewOptions {
-  /** The default is the preview's previous lifetime, or three days. */
-  readonly ExpiresInMs?: number;
-  /** While the preview is `restoring`, a deploy creates only the services that receive backups, without replicas. */
-  readonly FromBackup?: boolean;
-}
+export type PreviewOptions = Parsed<typeof previewOptionsSchema>;
 
 export interface PreviewSummary {
   readonly Name: string;

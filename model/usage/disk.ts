@@ -1,29 +1,12 @@
+import type { diskContentsSchema, diskItemSchema, diskUsageSchema } from "../parse/disk-usage.ts";
+import type { Parsed } from "../parse/schema.ts";
+
 /** All values are in bytes. */
-export interface DiskUsage {
-  /** The used space and the size of the fullest disk on which the engine or skeind stores data. */
-  readonly used: number;
-  readonly size: number;
-  /** Absent while the node is still measuring, or if its engine has failed to measure. */
-  readonly contents?: DiskContents;
-}
+export type DiskUsage = Parsed<typeof diskUsageSchema>;
 
-export interface DiskContents {
-  /** Includes the host paths to which the node's tasks write. */
-  readonly volumes: number;
-  /** Includes the build cache and the cluster's image store. */
-  readonly images: number;
-  /** Includes the saved logs of removed tasks. */
-  readonly logs: number;
-  readonly layers: number;
-  readonly largest?: DiskItem;
-}
+export type DiskContents = Parsed<typeof diskContentsSchema>;
 
-export interface DiskItem {
-  readonly kind: "volume" | "log" | "layer";
-  /** The name of the volume or the container. */
-  readonly name: string;
-  readonly bytes: number;
-}
+export type DiskItem = Parsed<typeof diskItemSchema>;
 
 export interface EngineDiskUsage {
   /** Includes the build cache. */

@@ -1,4 +1,11 @@
 import type { Instant } from "../../base/clock.ts";
+import type { Parsed } from "../parse/schema.ts";
+import type {
+  currentUsageSchema,
+  historicalUsageSchema,
+  hostUsageSchema,
+  taskUsageSchema,
+} from "../parse/usage-message.ts";
 
 /** Cumulative usage since a task or host started: CPU in core-seconds, and disk and network I/O in bytes. */
 export interface Counters {
@@ -17,39 +24,18 @@ export interface Usage extends Counters {
   readonly disk: number;
 }
 
-export interface HostUsage {
-  readonly usage: Usage;
-  readonly counters: Counters;
-  readonly diskSize: number;
-  /** The disk space that the image store uses on this node. Absent if the node stores no images. */
-  readonly imageStoreBytes?: number;
-}
+export type HostUsage = Parsed<typeof hostUsageSchema>;
 
-export interface TaskUsage {
-  readonly id: string;
-  readonly usage: Usage;
-  readonly counters: Counters;
-  /** The number of processes killed by the OOM killer. */
-  readonly oomKills: number;
-}
+export type TaskUsage = Parsed<typeof taskUsageSchema>;
 
 /** A node's reply on the `usage` topic: its resource usage over the last few seconds. */
-export interface CurrentUsage {
-  readonly machine: HostUsage;
-  readonly tasks: readonly TaskUsage[];
-}
+export type CurrentUsage = Parsed<typeof currentUsageSchema>;
 
 /**
  * A node's reply on the `usage-history` topic. The request contains the `now` value of the previous reply, or 0 if
  * there was no previous reply.
  */
-export interface HistoricalUsage {
-  /** The current time on the node's clock. The time steps in `series` use the same clock. */
-  readonly now: Instant;
-  /** The host's usage in the last minute. */
-  readonly machine: HostUsage;
-  readonly series: readonly PackedSeries[];
-}
+export type HistoricalUsage = Parsed<typeof historicalUsageSchema>;
 
 export type Span = "hour" | "day";
 

@@ -1,6 +1,6 @@
 import type { NodeId, ServiceId } from "../../base/id.ts";
-import type { Labels } from "../cluster/meta.ts";
-import type { OutsideData } from "../service/outside-data.ts";
+import type { moveProgressSchema, outsideDataReportSchema, sourceReportSchema } from "../parse/move-message.ts";
+import type { Parsed } from "../parse/schema.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import { isHostPath } from "./data-mount.ts";
 import { fromVolumeName, toVolumeName } from "./path-name.ts";
@@ -21,11 +21,7 @@ export const exportChannel = "volume-export";
 
 export type VolumesQuery = Omit<MoveOperationBase, "moveId">;
 
-export interface OutsideDataReport {
-  /** False if the service has no container whose mounts the node could inspect. */
-  readonly hasContainer: boolean;
-  readonly data: readonly OutsideData[];
-}
+export type OutsideDataReport = Parsed<typeof outsideDataReportSchema>;
 
 /** Volumes with this label are temporary, and nodes report them separately. */
 export const stagingLabel = "skein.staging";
@@ -92,12 +88,7 @@ export interface ExistingVolumes {
   readonly replaceable: readonly string[];
 }
 
-export interface SourceReport {
-  /** One entry for each volume, in the same order as `names`. */
-  readonly volumes: readonly { readonly labels: Labels; readonly diskBytes: number; readonly isEmpty?: boolean }[];
-  /** If the Docker Engine uses userns-remap, the host "UID:GID" of the containers' root user. Otherwise empty. */
-  readonly remappedRoot: string;
-}
+export type SourceReport = Parsed<typeof sourceReportSchema>;
 
 export interface DataRequest extends TransferRequest {
   readonly serviceId: ServiceId;
@@ -115,28 +106,9 @@ export interface TransferRequest {
   readonly hasHugeFile: boolean;
 }
 
-export interface MoveProgress {
-  /** The total size of the files. */
-  readonly bytes: number;
-  /** The number of the current pass, starting at 1. It is 0 before the first pass. */
-  readonly pass: number;
-  /** The total size of the files that the current pass has to compare or send. */
-  readonly passBytes: number;
-  /** How much of `passBytes` has been processed so far. */
-  readonly passDoneBytes: number;
-  /**
-   * The duration of the last incremental pass, or 0 if there has been no such pass. It serves as an estimate for the
-   * duration of the final pass.
-   */
-  readonly deltaMs: number;
-  /**
-   * The duration of the longest pass over all files, or 0. The final pass takes about as long if the task changes every
-   * file while it stops, because both nodes read a changed file in full.
-   */
-  readonly fullPassMs: number;
-}
+export type MoveProgress = Parsed<typeof moveProgressSchema>;
 
-export const initialMoveProgress: MoveProgress = {
+export const initialMoveProgress = {
   bytes: 0,
   pass: 0,
   passBytes: 0,

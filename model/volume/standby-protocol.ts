@@ -1,7 +1,15 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
+import type { Parsed } from "../parse/schema.ts";
+import type {
+  captureReportSchema,
+  installReportSchema,
+  publishReportSchema,
+  stageReportSchema,
+  storageReportSchema,
+} from "../parse/standby-message.ts";
 import type { TaskItem } from "../task/assignment.ts";
-import type { ExistingVolumes, SourceReport, TransferRequest } from "./move-protocol.ts";
+import type { ExistingVolumes, TransferRequest } from "./move-protocol.ts";
 import type { RefreshCount } from "./refresh-count.ts";
 import type { HistoryRequest } from "./restore-point.ts";
 
@@ -36,9 +44,7 @@ export interface StoredCopy {
 }
 
 /** `copy` is absent if the node has only a snapshot, an incomplete copy or no files. */
-export interface StorageReport {
-  readonly copy?: StoredCopy;
-}
+export type StorageReport = Parsed<typeof storageReportSchema>;
 
 export type StandbyStep =
   /** Source: updates the snapshot while the task runs, and measures the pause. Responds with a `StageReport`. */
@@ -107,42 +113,18 @@ export interface PublishHistory extends HistoryRequest {
   readonly mayRefuse?: boolean;
 }
 
-export interface PublishReport {
-  /** The reason why the last restore point was not stored. */
-  readonly historyError?: string;
-  /** See `mayRefuse`. */
-  readonly isRefused?: boolean;
-}
+export type PublishReport = Parsed<typeof publishReportSchema>;
 
 export type StandbyOperation = StandbyStep & { readonly id: string; readonly names: readonly string[] };
 
-export interface StageReport {
-  /** One entry for each volume, in the same order as `names`. */
-  readonly volumes: readonly (SourceReport["volumes"][number] & { readonly isEmpty: boolean })[];
-  /** See `SourceReport`. */
-  readonly remappedRoot: string;
-  /** The ID of the last capture if the volumes have not changed since then. Otherwise empty. */
-  readonly unchangedSince: string;
-  readonly expectedPauseMs: number;
-}
+export type StageReport = Parsed<typeof stageReportSchema>;
 
 /** Every version has this text in the error of a capture that has reached `maxPauseMs`. */
 export const expiredPauseText = "needed to pause the task for more than";
 
-export interface CaptureReport {
-  readonly pausedMs: number;
-  /** Empty on success. A failure is part of the report, because a failed capture has paused the task too. */
-  readonly error: string;
-  /** Identifies the running containers that can write to the volumes, so it changes with each restart of the task. */
-  readonly writers?: string;
-}
+export type CaptureReport = Parsed<typeof captureReportSchema>;
 
-export interface InstallReport {
-  /** The capture time of the installed generation. */
-  readonly capturedAt: Instant;
-  /** The volumes that now hold the node's old copies, including those that an interrupted attempt has renamed. */
-  readonly keptVolumes: readonly string[];
-}
+export type InstallReport = Parsed<typeof installReportSchema>;
 
 export interface StandbyDataRequest extends TransferRequest {
   readonly id: string;

@@ -11,10 +11,7 @@ import { type ApiResponse, type Call, type ClusterRoute, json } from "../call.ts
 import { readJson } from "../http/body.ts";
 import { findNode } from "../rows.ts";
 
-const body = objectSchema<{ Nodes?: readonly string[]; Egress?: string }>(
-  { Nodes: list(text), Egress: text },
-  { defaults: {} },
-);
+const body = objectSchema({ Nodes: list(text), Egress: text }, { defaults: {} });
 
 /** `POST /skein/v1/doctor`: runs network tests on the nodes and reports the problems found. */
 export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRoute[] {

@@ -3,7 +3,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Network } from "../../../model/network/network.ts";
-import { flag, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import { flag, objectSchema, type Parsed, readDocument, text } from "../../../model/parse/schema.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
 import { isStoppedContainer } from "../../../model/task/standalone.ts";
 import { isLive } from "../../../model/task/task.ts";
@@ -174,15 +174,9 @@ async function listAllNetworks(context: LocalContext, call: Call): Promise<ApiRe
   return cluster.status === 200 ? prependToList(localNetworks, cluster) : cluster;
 }
 
-interface NetworkScopeFields {
-  readonly Name: string;
-  readonly Driver: string;
-  readonly Scope: string;
-  readonly Ingress: boolean;
-  readonly ConfigOnly: boolean;
-}
+type NetworkScopeFields = Parsed<typeof networkScopeSchema>;
 
-const networkScopeSchema = objectSchema<NetworkScopeFields>(
+const networkScopeSchema = objectSchema(
   { Name: text, Driver: text, Scope: text, Ingress: flag, ConfigOnly: flag },
   { defaults: { Name: "", Driver: "", Scope: "", Ingress: false, ConfigOnly: false } },
 );

@@ -9,6 +9,7 @@ import {
   keepZero,
   list,
   objectSchema,
+  type Parsed,
   readDocument,
   text,
 } from "../../../model/parse/schema.ts";
@@ -85,40 +86,12 @@ export function parseJoinRequest(json: unknown): JoinRequest {
   };
 }
 
-interface InitBody {
-  readonly ListenAddr: string;
-  readonly AdvertiseAddr: string;
-  readonly DataPathAddr: string;
-  readonly DataPathPort: number;
-  readonly DefaultAddrPool: readonly string[];
-  readonly SubnetSize: number;
-  readonly ForceNewCluster: boolean;
-  readonly AutoLockManagers: boolean;
-  readonly Availability: string;
-  /**
-   * The fields that must be applied even though they have their default value. The skein CLI sends this list together
-   * with ForceNewCluster.
-   */
-  readonly ExplicitFields: readonly string[];
-  /** Parsed separately, by parseSwarmSpec. */
-  readonly Spec: unknown;
-}
-
-interface JoinBody {
-  readonly ListenAddr: string;
-  readonly AdvertiseAddr: string;
-  readonly DataPathAddr: string;
-  readonly RemoteAddrs: readonly string[];
-  readonly JoinToken: string;
-  /** A Skein extension. */
-  readonly NoVote?: boolean;
-  readonly Availability: string;
-}
+type InitBody = Parsed<typeof initBody>;
 
 const unknownField: Field<unknown> = { expected: "anything", expectedPlural: "anything", read: (value) => value };
 const addresses = { ListenAddr: "0.0.0.0:2377", AdvertiseAddr: "", DataPathAddr: "", Availability: "" };
 
-const initBody = objectSchema<InitBody>(
+const initBody = objectSchema(
   {
     ListenAddr: text,
     AdvertiseAddr: text,
@@ -129,7 +102,12 @@ const initBody = objectSchema<InitBody>(
     ForceNewCluster: flag,
     AutoLockManagers: keepZero(flag),
     Availability: text,
+    /**
+     * The fields that must be applied even though they have their default value. The skein CLI sends this list together
+     * with ForceNewCluster.
+     */
     ExplicitFields: list(text),
+    /** Parsed separately, by parseSwarmSpec. */
     Spec: unknownField,
   },
   {
@@ -146,13 +124,14 @@ const initBody = objectSchema<InitBody>(
   },
 );
 
-const joinBody = objectSchema<JoinBody>(
+const joinBody = objectSchema(
   {
     ListenAddr: text,
     AdvertiseAddr: text,
     DataPathAddr: text,
     RemoteAddrs: list(text),
     JoinToken: text,
+    /** A Skein extension. */
     NoVote: flag,
     Availability: text,
   },

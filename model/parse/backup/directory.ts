@@ -22,18 +22,29 @@ export function parseDirectoryInfo(json: unknown): DirectoryInfo {
   return readDocument(directoryInfo, json);
 }
 
-const file = objectSchema<RepositoryFile>(
-  { name: path, data: boundedString(512 * 1024) },
+export const repositoryFileSchema = objectSchema(
+  {
+    /** Matches `repositoryFilePattern`. */
+    name: path,
+    /** Standard base64. */
+    data: boundedString(512 * 1024),
+  },
   { defaults: { name: "", data: "" } },
 );
-const filesReply = objectSchema<FilesReply>(
-  { fingerprint: boundedString(64), files: list(file, 50_000), nextOffset: count },
+export const filesReplySchema = objectSchema(
+  {
+    /** A hash of the names of the keys and snapshots. Absent if the repository does not exist. */
+    fingerprint: boundedString(64),
+    files: list(repositoryFileSchema, 50_000),
+    /** Set if more snapshots follow. */
+    nextOffset: count,
+  },
   { defaults: { files: [] } },
 );
 
 /** A manager writes these files to its disk and runs restic on them, so they are validated strictly. */
 export function parseFilesReply(json: unknown): FilesReply {
-  const reply = readDocument(filesReply, json);
+  const reply = readDocument(filesReplySchema, json);
   const keys = reply.files.filter(({ name }) => name.startsWith("keys/"));
   if (reply.files.every(({ name }) => repositoryFilePattern.test(name)) && keys.every(isAffordableKey)) return reply;
   throw new SkeinError("BAD_REQUEST", { reason: "the files are not those of a restic repository" });

@@ -223,10 +223,7 @@ const snapshot = objectSchema<Snapshot>(
   { id: snapshotId, tags: list(truncatedString(1_000), 100) },
   { defaults: { id: "", tags: [] } },
 );
-const snapshotList = objectSchema<{ readonly snapshots: readonly Snapshot[] }>(
-  { snapshots: list(snapshot, 50_000) },
-  { defaults: { snapshots: [] } },
-);
+const snapshotList = objectSchema({ snapshots: list(snapshot, 50_000) }, { defaults: { snapshots: [] } });
 
 export function parseSnapshotList(json: unknown): readonly Snapshot[] {
   return readDocument(snapshotList, json).snapshots.filter(({ id }) => id !== "");
