@@ -1,7 +1,7 @@
 import { formatAge } from "../base/duration.ts";
-import { parseStorageName } from "../base/standby-storage.ts";
 import type { StandbyCopy } from "../model/api/standby-responses.ts";
 import type { FailoverStarted, StandbyStatus } from "../model/api/volume-responses.ts";
+import { parseStorageName } from "../model/shared/standby-storage.ts";
 import type { Api } from "./api/api.ts";
 
 /** Returns the state of a replica's standby copy, for `skein service explain` and the dashboard. */

@@ -1,6 +1,6 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { oldestPeerVersion } from "../base/supported-versions.ts";
+import { oldestPeerVersion } from "../model/shared/supported-versions.ts";
 import { requireSupportedManagers } from "../node/certificates/manager-version.ts";
 import { getStatePaths, readIdentity } from "../node/state/identity.ts";
 import { parseStateFile } from "../worker/io/state/state-file.ts";

@@ -184,12 +184,12 @@ test("the pure code of a manager feature imports no values from code with side e
   expect(wrong).toEqual([]);
 });
 
-test("the CLI imports only types from model/, so that it loads no model code at run time", () => {
+test("the CLI imports only types from model/, apart from model/shared/, so that it starts quickly", () => {
   const command = files.filter(({ file }) => ["cli", "client"].includes(getDirectory(file)) && !isTest(file));
   expect(command.some(({ file, text }) => listImports(file, text).some(isInModel))).toBe(true);
   const wrong = command.flatMap(({ file, text }) =>
     listImports(file, withoutTypeImports(text))
-      .filter(isInModel)
+      .filter((target) => isInModel(target) && getDirectory(target) !== "model/shared")
       .map((target) => `${file} imports values of ${target}`),
   );
   expect(wrong).toEqual([]);
@@ -297,7 +297,7 @@ function isPureCrypto(file: string, pattern: RegExp): boolean {
 function isImportAllowed(area: string, target: string): boolean {
   const list = [...(mayImport[area] ?? []), ...(area.startsWith("manager/") ? ["base", "model"] : [])];
   const covers = (one: string): boolean => one === target || (one.endsWith("*") && target.startsWith(one.slice(0, -1)));
-  return area === target || list.some(covers);
+  return area === target || list.some(covers) || (target === "model/shared" && isImportAllowed(area, "model"));
 }
 
 function getDirectory(file: string): string {

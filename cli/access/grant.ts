@@ -1,6 +1,6 @@
-import { validateCallerName } from "../../base/access-name.ts";
 import { nanosPerMs } from "../../base/clock.ts";
 import { CliError } from "../../client/error.ts";
+import { validateCallerName } from "../../model/shared/access-name.ts";
 import { type Context, command } from "../command.ts";
 import { boolFlag, type Flag, type FlagValues, stringFlag } from "../flag.ts";
 import {

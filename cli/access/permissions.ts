@@ -1,8 +1,8 @@
-import { validateGrantedStack } from "../../base/access-name.ts";
 import { nanosPerUnit, parseDurationNanos } from "../../base/duration.ts";
 import { CliError } from "../../client/error.ts";
 import type { Whoami } from "../../model/api/responses.ts";
 import type { AccessRole } from "../../model/cluster/access.ts";
+import { validateGrantedStack } from "../../model/shared/access-name.ts";
 import { boolFlag, type Flag, type FlagValues, parsedListFlag } from "../flag.ts";
 
 /** Flags that set a grant's permissions and expiry. */

@@ -1,4 +1,4 @@
-import { noticeCertificateOrganization } from "../../base/certificate-notice.ts";
+import { noticeCertificateOrganization } from "../../model/shared/certificate-notice.ts";
 
 const handshakeTimeoutMs = 5_000;
 

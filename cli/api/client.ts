@@ -1,6 +1,5 @@
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { Duplex, Readable } from "node:stream";
-import { findVersionProblem, isOlderMinor } from "../../base/supported-versions.ts";
 import {
   type Api,
   ApiError,
@@ -13,6 +12,7 @@ import {
 import { CliError } from "../../client/error.ts";
 import type { ResponseOf } from "../../model/api/route-types.ts";
 import type { Loss } from "../../model/cluster/loss.ts";
+import { findVersionProblem, isOlderMinor } from "../../model/shared/supported-versions.ts";
 import { formatSshUrl, type SshAddress } from "../ssh/address.ts";
 import { readCertificateNotice } from "./certificate-notice.ts";
 import type { Endpoint } from "./endpoint.ts";

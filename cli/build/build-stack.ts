@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { splitPreviewStack } from "../../base/preview.ts";
 import { type LoadResult, throwIfErrors } from "../../client/compose/load/loader.ts";
 import type { Compose } from "../../client/compose/schema/compose-file.ts";
 import { addError, formatLocation } from "../../client/compose/source-location.ts";
@@ -10,6 +9,7 @@ import { enforceStrict } from "../../client/stack/warnings.ts";
 import { withTag } from "../../client/text/image.ts";
 import type { Node } from "../../model/api/responses.ts";
 import type { ImageSummary } from "../../model/image/api.ts";
+import { splitPreviewStack } from "../../model/shared/preview.ts";
 import type { Context } from "../command.ts";
 import { findLocalDocker, type LocalDocker, type LocalImage } from "../image/local/docker.ts";
 import { previewPush, pushChangedImage } from "../image/push-image.ts";

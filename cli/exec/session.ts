@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { addAbortSignal, type Duplex } from "node:stream";
-import { createFrameDecoder } from "../../base/docker/run-protocol.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import { CliError } from "../../client/error.ts";
+import { createFrameDecoder } from "../../model/shared/run-protocol.ts";
 import type { Context } from "../command.ts";
 import { openTunnel } from "../port-forward/tunnel.ts";
 import { exitAfterWriteError } from "../service/run/attach.ts";

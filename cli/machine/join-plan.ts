@@ -1,7 +1,7 @@
-import { isOlderMinor } from "../../base/supported-versions.ts";
-import { findNoVoteProblem } from "../../base/voter-label.ts";
 import { CliError } from "../../client/error.ts";
 import type { Node, Swarm } from "../../model/api/responses.ts";
+import { isOlderMinor } from "../../model/shared/supported-versions.ts";
+import { findNoVoteProblem } from "../../model/shared/voter-label.ts";
 import {
   chooseAddresses,
   controlPort,

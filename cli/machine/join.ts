@@ -1,7 +1,7 @@
-import { voterLabel } from "../../base/voter-label.ts";
 import { CliError } from "../../client/error.ts";
 import type { Node, Swarm } from "../../model/api/responses.ts";
 import { checklistChecks, type Finding } from "../../model/network/doctor.ts";
+import { voterLabel } from "../../model/shared/voter-label.ts";
 import { emptySwarmSpec } from "../swarm/spec-flags.ts";
 import { controlPort, formatDestination } from "./addresses.ts";
 import {

@@ -1,5 +1,5 @@
-import { declinesVote } from "../../base/voter-label.ts";
 import type { Node } from "../../model/api/responses.ts";
+import { declinesVote } from "../../model/shared/voter-label.ts";
 import { boolFlag } from "../flag.ts";
 import { getNodeName, isManager, isReachable, isVoter } from "./cluster.ts";
 

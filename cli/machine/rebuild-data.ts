@@ -1,8 +1,8 @@
 import { awaitAll } from "../../base/io/parallel.ts";
-import { everyLoss } from "../../base/loss-names.ts";
 import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { RebuildStatus, RunResponse } from "../../model/backup/api.ts";
+import { everyLoss } from "../../model/shared/loss-names.ts";
 import { formatResult, runsPath } from "../backup/wait.ts";
 import type { NodeApi } from "./node-api.ts";
 import { getCliMessage, type Session, waitUntil } from "./session.ts";

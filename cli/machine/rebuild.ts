@@ -1,9 +1,9 @@
 import { omit } from "../../base/collections.ts";
-import { everyLoss } from "../../base/loss-names.ts";
-import { voterLabel } from "../../base/voter-label.ts";
 import { CliError } from "../../client/error.ts";
 import type { Node } from "../../model/api/responses.ts";
 import type { TargetRequest } from "../../model/backup/api.ts";
+import { everyLoss } from "../../model/shared/loss-names.ts";
+import { voterLabel } from "../../model/shared/voter-label.ts";
 import { addLabels, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
 import type { NodeApi } from "./node-api.ts";
 import { completeSuccessors, readRebuildStatus, rebuildPath, restoreData } from "./rebuild-data.ts";

@@ -1,6 +1,6 @@
-import { isOlderMinor } from "../../base/supported-versions.ts";
 import type { Node } from "../../model/api/responses.ts";
 import type { RollbackPlan } from "../../model/api/rollback-plan.ts";
+import { isOlderMinor } from "../../model/shared/supported-versions.ts";
 import { throwIfProblems } from "./checks.ts";
 import { isVoter } from "./cluster.ts";
 import { type Machine, readStatus } from "./facts.ts";

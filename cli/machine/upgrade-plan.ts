@@ -1,5 +1,5 @@
-import { findVersionProblem, isOlderMinor, oldestPeerVersion } from "../../base/supported-versions.ts";
 import type { Node } from "../../model/api/responses.ts";
+import { findVersionProblem, isOlderMinor, oldestPeerVersion } from "../../model/shared/supported-versions.ts";
 import {
   areVersionsCompatible,
   checkInstallation,

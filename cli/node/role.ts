@@ -1,6 +1,6 @@
-import { findNoVoteProblem, voterLabel } from "../../base/voter-label.ts";
 import { CliError } from "../../client/error.ts";
 import type { Node } from "../../model/api/responses.ts";
+import { findNoVoteProblem, voterLabel } from "../../model/shared/voter-label.ts";
 import { type Command, type Context, command } from "../command.ts";
 import { boolFlag } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";

@@ -1,7 +1,7 @@
-import { checkTwoManagers, chooseNodeArgument } from "../../base/node-advice.ts";
-import { declinesVote } from "../../base/voter-label.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { Node } from "../../model/api/responses.ts";
+import { checkTwoManagers, chooseNodeArgument } from "../../model/shared/node-advice.ts";
+import { declinesVote } from "../../model/shared/voter-label.ts";
 import type { Context } from "../command.ts";
 
 /** Prints a warning on standard error if the cluster has exactly two managers that both vote. */

@@ -1,5 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { nanosPerMs } from "../../base/clock.ts";
+import { readChunks, UnavailableError } from "../../client/api/api.ts";
+import { createFrameReader, type Frame, parseLogLine } from "../../client/service/log-frames.ts";
 import {
   advancePosition,
   formatSince,
@@ -11,9 +13,7 @@ import {
   parseTimestampNanos,
   ReplayFilter,
   type TimestampedLogLine,
-} from "../../base/log-position.ts";
-import { readChunks, UnavailableError } from "../../client/api/api.ts";
-import { createFrameReader, type Frame, parseLogLine } from "../../client/service/log-frames.ts";
+} from "../../model/shared/log-position.ts";
 import type { Context } from "../command.ts";
 
 type Query = Readonly<Record<string, string>>;

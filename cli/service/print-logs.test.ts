@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { expect, test } from "vitest";
-import { encodeFrame } from "../../base/docker/run-protocol.ts";
+import { encodeFrame } from "../../model/shared/run-protocol.ts";
 import { printLogs } from "./print-logs.ts";
 
 test("prints consecutive lines with one write, and keeps the order of stdout, stderr and an error", async () => {

@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
-import { getPreviewStack, previewFileName } from "../../base/preview.ts";
 import { parseDotenv } from "../../client/compose/load/dotenv.ts";
 import { type ComposeInput, type LoadResult, loadCompose } from "../../client/compose/load/loader.ts";
 import { createParseBudget } from "../../client/compose/load/parse-budget.ts";
 import type { Variables } from "../../client/compose/source-location.ts";
 import { CliError } from "../../client/error.ts";
 import { decodeText } from "../../client/text/encoding.ts";
+import { getPreviewStack, previewFileName } from "../../model/shared/preview.ts";
 import type { Context } from "../command.ts";
 import { type FlagValues, stringListFlag } from "../flag.ts";
 import { readFileLimited, readStdin } from "../read-limited.ts";

@@ -1,10 +1,10 @@
-import { formatExceptions } from "../../base/kept-services.ts";
 import { CliError } from "../../client/error.ts";
 import { describeMessage, isPartlyRunning, listRevisions } from "../../client/stack/revisions.ts";
 import { listStackServices } from "../../client/stack/services.ts";
 import { formatApproximateDuration } from "../../client/text/duration.ts";
 import { shortenDigests } from "../../client/text/image.ts";
 import { truncate } from "../../client/text/table.ts";
+import { formatExceptions } from "../../model/shared/kept-services.ts";
 import type { StackRevisionSummary } from "../../model/stack/api.ts";
 import { command } from "../command.ts";
 import { boolFlag } from "../flag.ts";

@@ -1,6 +1,6 @@
 import { nanosPerMs } from "../../base/clock.ts";
-import { isPreviewName, previewFileName, previewLifetimeMs, previewNameRule } from "../../base/preview.ts";
 import { CliError } from "../../client/error.ts";
+import { isPreviewName, previewFileName, previewLifetimeMs, previewNameRule } from "../../model/shared/preview.ts";
 import type { PreviewOptions } from "../../model/stack/preview.ts";
 import { parseLifetime } from "../access/permissions.ts";
 import { boolFlag, type Flag, type FlagValues } from "../flag.ts";

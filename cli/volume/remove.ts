@@ -1,7 +1,7 @@
-import { parseStorageName } from "../../base/standby-storage.ts";
 import { CliError } from "../../client/error.ts";
 import { waitFor } from "../../client/wait.ts";
 import type { VolumeCopy } from "../../model/api/volume-responses.ts";
+import { parseStorageName } from "../../model/shared/standby-storage.ts";
 import { type Context, command } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, stringFlag } from "../flag.ts";

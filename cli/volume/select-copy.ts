@@ -1,5 +1,5 @@
-import { describeReservedCopy } from "../../base/reserved-volume.ts";
 import { CliError } from "../../client/error.ts";
+import { describeReservedCopy } from "../../model/shared/reserved-volume.ts";
 import { type Context, command } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, stringFlag } from "../flag.ts";

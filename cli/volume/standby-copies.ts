@@ -1,5 +1,4 @@
 import { formatAge } from "../../base/duration.ts";
-import { describeStorageInUse, getStorageName } from "../../base/standby-storage.ts";
 import type { Api, Query } from "../../client/api/api.ts";
 import { getIfAllowed } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
@@ -7,6 +6,7 @@ import { isOnNode } from "../../client/standby.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import { formatBytes } from "../../client/text/size.ts";
 import type { StandbyCopy } from "../../model/api/standby-responses.ts";
+import { describeStorageInUse, getStorageName } from "../../model/shared/standby-storage.ts";
 
 /* The standby copies in `volume ls` and `volume rm`. Kept copies and snapshots appear under their Docker volume's name. */
 

@@ -1,5 +1,5 @@
-import { everyLoss, joinLossNames } from "../../base/loss-names.ts";
 import type { Loss } from "../../model/cluster/loss.ts";
+import { everyLoss, joinLossNames } from "../../model/shared/loss-names.ts";
 
 export interface GateUser {
   /** Returns the losses for which the leader has refused a write, and none for any other error. */

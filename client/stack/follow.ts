@@ -1,4 +1,4 @@
-import { formatExceptions } from "../../base/kept-services.ts";
+import { formatExceptions } from "../../model/shared/kept-services.ts";
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
 import { ApiError } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";

@@ -1,4 +1,4 @@
-import { splitPreviewStack } from "../../base/preview.ts";
+import { splitPreviewStack } from "../../model/shared/preview.ts";
 import type { PreviewSummary } from "../../model/stack/preview.ts";
 import { type Api, ignoreNotFound } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";

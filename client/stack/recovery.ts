@@ -1,5 +1,5 @@
-import { describeDownNodes } from "../../base/down-nodes.ts";
-import { formatRollbackCommand } from "../../base/kept-services.ts";
+import { describeDownNodes } from "../../model/shared/down-nodes.ts";
+import { formatRollbackCommand } from "../../model/shared/kept-services.ts";
 import type { StackDeployResponse, StackRevisionDetails } from "../../model/stack/api.ts";
 import { describePromotion } from "../service/wait.ts";
 import { escapeLine } from "../text/escape.ts";

@@ -1,6 +1,6 @@
-import { everyLoss } from "../../base/loss-names.ts";
 import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
+import { everyLoss } from "../../model/shared/loss-names.ts";
 import { type Api, ignoreNotFound, type Query } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";
 import { orderRemovals } from "../compose/convert/removals.ts";

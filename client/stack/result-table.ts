@@ -1,5 +1,5 @@
-import { describeDownNodes } from "../../base/down-nodes.ts";
 import type { RouteSummary } from "../../model/api/route-responses.ts";
+import { describeDownNodes } from "../../model/shared/down-nodes.ts";
 import type { StackRevisionDetails, StackServiceStatus, StackStatusRow } from "../../model/stack/api.ts";
 import { type Api, MissingRouteError } from "../api/api.ts";
 import { encodeFilters } from "../api/filters.ts";

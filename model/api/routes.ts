@@ -173,7 +173,7 @@ const oneOffTasks = {
     "Creates a one-off task, and returns its `ID`. The body may have `Args`, `Entrypoint`, `Env`, `User`, `TTY`, `OpenStdin`, `Detach` and `Slot`.",
   ),
   "POST /skein/v1/runs/{id}/attach": route<Stream>(
-    "Starts a one-off task, and upgrades the connection. The task's input and output then travel in the frames that `base/docker/run-protocol.ts` defines.",
+    "Starts a one-off task, and upgrades the connection. The task's input and output then travel in the frames that `model/shared/run-protocol.ts` defines.",
   ),
   "DELETE /skein/v1/runs/{id}": route<unknown>("Stops a one-off task or release command."),
   "POST /skein/v1/services/{id}/port-forward": route<unknown>(

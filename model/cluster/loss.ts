@@ -1,5 +1,5 @@
 import { SkeinError } from "../../base/error.ts";
-import { everyLoss, splitLossNames } from "../../base/loss-names.ts";
+import { everyLoss, splitLossNames } from "../shared/loss-names.ts";
 import type { Labels } from "./meta.ts";
 
 export type LossKind =

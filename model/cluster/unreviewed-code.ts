@@ -1,4 +1,4 @@
-import { isPreviewScope } from "../../base/preview.ts";
+import { isPreviewScope } from "../shared/preview.ts";
 import type { Grant } from "./access.ts";
 import { type ClaimRule, isGithubIssuer } from "./oidc.ts";
 

@@ -1,6 +1,6 @@
-import { splitPreviewStack } from "../../base/preview.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { stackLabel } from "../labels/affinity.ts";
+import { splitPreviewStack } from "../shared/preview.ts";
 import { getCoveringWildcard } from "./claims.ts";
 import { isReservation } from "./reservation.ts";
 import {

@@ -1,4 +1,4 @@
-import { chooseNodeArgument } from "../../base/node-advice.ts";
+import { chooseNodeArgument } from "../shared/node-advice.ts";
 import { getHostname } from "./description.ts";
 import type { Node } from "./node.ts";
 

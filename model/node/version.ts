@@ -1,5 +1,5 @@
-import { isOlderMinor, oldestPeerVersion } from "../../base/supported-versions.ts";
 import { mountsData } from "../service/mount-kind.ts";
+import { isOlderMinor, oldestPeerVersion } from "../shared/supported-versions.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import { isHostPath } from "../volume/data-mount.ts";
 import { type NodeDescription, versionLabel } from "./node.ts";

@@ -1,4 +1,4 @@
-import { declinesVote } from "../../base/voter-label.ts";
+import { declinesVote } from "../shared/voter-label.ts";
 import type { Node, NodeSpec } from "./node.ts";
 
 /** Whether the node currently counts towards quorum. */

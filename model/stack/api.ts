@@ -1,8 +1,8 @@
-import type { KeptService } from "../../base/kept-services.ts";
 import type { Loss } from "../cluster/loss.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import type { KeptService } from "../shared/kept-services.ts";
 import type { TakeoverPhase } from "./compose-takeover.ts";
 import type { PreviewOptions } from "./preview.ts";
 

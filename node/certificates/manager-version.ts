@@ -1,8 +1,8 @@
 import { status } from "@grpc/grpc-js";
 import { precondition } from "../../base/error.ts";
-import { findVersionProblem } from "../../base/supported-versions.ts";
 import { callOnce } from "../../manager/io/rpc/calls.ts";
 import { createAnonymousChannel } from "../../manager/io/rpc/trust.ts";
+import { findVersionProblem } from "../../model/shared/supported-versions.ts";
 import { isServiceError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 

@@ -1,4 +1,3 @@
-import { parseStorageName } from "../../../base/standby-storage.ts";
 import { ApiError } from "../../../client/api/api.ts";
 import { CliError } from "../../../client/error.ts";
 import { waitForServices } from "../../../client/service/wait.ts";
@@ -13,6 +12,7 @@ import { escapeLine } from "../../../client/text/escape.ts";
 import { type Progress, waitFor } from "../../../client/wait.ts";
 import type { Node, Service } from "../../../model/api/responses.ts";
 import type { ServiceFailover, StandbyStatus } from "../../../model/api/volume-responses.ts";
+import { parseStorageName } from "../../../model/shared/standby-storage.ts";
 import { type Context, command } from "../../command.ts";
 import { confirm, confirmDataLoss } from "../../confirm.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../../flag.ts";

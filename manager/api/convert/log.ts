@@ -1,5 +1,5 @@
 import type { TaskId } from "../../../base/id.ts";
-import type { TimestampedLogLine } from "../../../base/log-position.ts";
+import type { TimestampedLogLine } from "../../../model/shared/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
 import type { Call } from "../call.ts";
 import { parseLenientBoolean } from "../http/query.ts";

@@ -4,7 +4,7 @@ import { asId, type TaskId } from "../../../base/id.ts";
 import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { getField } from "../../../base/json.ts";
-import { advancePosition, type LogPosition } from "../../../base/log-position.ts";
+import { advancePosition, type LogPosition } from "../../../model/shared/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
 import { type ApiResponse, type Call, readBody } from "../call.ts";
 import { convertLog, getLogFormat, getLogHeaders, type LogFormat } from "../convert/log.ts";

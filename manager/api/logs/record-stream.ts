@@ -1,6 +1,6 @@
 import { asId, type TaskId } from "../../../base/id.ts";
-import type { LogPosition, StreamPosition } from "../../../base/log-position.ts";
 import { count, flag, list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import type { LogPosition, StreamPosition } from "../../../model/shared/log-position.ts";
 import type { LogRecord, LogResume } from "../backend.ts";
 import type { Call } from "../call.ts";
 import { readJson } from "../http/body.ts";

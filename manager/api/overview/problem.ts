@@ -1,5 +1,4 @@
 import type { Instant } from "../../../base/clock.ts";
-import { chooseNodeArgument } from "../../../base/node-advice.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
@@ -8,6 +7,7 @@ import { type Node, versionLabel } from "../../../model/node/node.ts";
 import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { getServingService, isHeld } from "../../../model/release/hold.ts";
 import { isJob, type Service } from "../../../model/service/service.ts";
+import { chooseNodeArgument } from "../../../model/shared/node-advice.ts";
 import type { Feature, Notice } from "../../features/feature.ts";
 import { features } from "../../features/registry.ts";
 import { findCertificateProblems } from "./certificate-problem.ts";

@@ -1,6 +1,6 @@
-import { isPreviewScope } from "../../../base/preview.ts";
 import type { Permissions } from "../../../model/cluster/access.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
+import { isPreviewScope } from "../../../model/shared/preview.ts";
 
 /**
  * Whether the permissions grant access to the stack. The name "" stands for objects outside of any stack. Callers that

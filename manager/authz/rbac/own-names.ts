@@ -1,10 +1,10 @@
-import { isPreviewScope } from "../../../base/preview.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { expandServiceName } from "../../../model/service/volume-name.ts";
+import { isPreviewScope } from "../../../model/shared/preview.ts";
 import { permissionError } from "./errors.ts";
 import { findStackByPrefix, hasStackPrefix, isNamedAfter } from "./stack-owner.ts";
 

@@ -1,5 +1,5 @@
-import { getPreviewScope } from "../../../base/preview.ts";
 import type { Caller, Permissions } from "../../../model/cluster/access.ts";
+import { getPreviewScope } from "../../../model/shared/preview.ts";
 import type { Preview } from "../../../model/stack/preview.ts";
 import type { StackView } from "../../../model/stack/stack.ts";
 

@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { noticeCertificateOrganization } from "../../../base/certificate-notice.ts";
 import type { Instant, Random } from "../../../base/clock.ts";
 import type { TlsDescription } from "../../../model/node/node.ts";
+import { noticeCertificateOrganization } from "../../../model/shared/certificate-notice.ts";
 import { commonServerName, getOrganizationalUnit, type WorkerIdentity } from "../identity.ts";
 import { getRootValidity, type Validity } from "../renewal.ts";
 import { type Asn1, bits, boolean, encode, octets, oid, oids, printable, sequence, tagged } from "./der.ts";

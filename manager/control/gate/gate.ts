@@ -1,7 +1,7 @@
-import { everyLoss, joinLossNames } from "../../../base/loss-names.ts";
 import type { CommandEnvelope } from "../../../model/cluster/command.ts";
 import { type LabelHolder, type Loss, LossError, listAcceptedNames } from "../../../model/cluster/loss.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
+import { everyLoss, joinLossNames } from "../../../model/shared/loss-names.ts";
 
 /* The one place that refuses a harmful write. A rollback never comes here: it keeps the things that `listLosses` names. */
 

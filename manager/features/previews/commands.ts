@@ -1,8 +1,8 @@
-import { splitPreviewStack } from "../../../base/preview.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { parsePreviewOptions } from "../../../model/parse/preview-options.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { splitPreviewStack } from "../../../model/shared/preview.ts";
 import { getIdParameter, respondOk } from "../../api/command-route.ts";
 import { readJson } from "../../api/http/body.ts";
 import { notFoundError, permissionError } from "../../authz/rbac/errors.ts";

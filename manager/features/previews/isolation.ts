@@ -1,6 +1,5 @@
 import { invalid, precondition, type SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
-import { getPreviewScope, previewFileName } from "../../../base/preview.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { getOwner, ownerLabel } from "../../../model/cluster/nested-stacks.ts";
 import { listHostClaims, listRouteReferences } from "../../../model/http/claims.ts";
@@ -14,6 +13,7 @@ import type { NetworkSpec } from "../../../model/network/network.ts";
 import { classifyMount } from "../../../model/service/mount-kind.ts";
 import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
 import { expandServiceName } from "../../../model/service/volume-name.ts";
+import { getPreviewScope, previewFileName } from "../../../model/shared/preview.ts";
 import { findPreview, type Preview } from "../../../model/stack/preview.ts";
 import { AuthorizationError } from "../../authz/rbac/errors.ts";
 import { listSpecPrivileges } from "../../authz/rbac/privileges.ts";

@@ -1,8 +1,6 @@
-import { validateStackName } from "../../../base/access-name.ts";
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import { invalid, precondition, SkeinError } from "../../../base/error.ts";
-import { previewFileName, previewLifetimeMs, previewNameRule, splitPreviewStack } from "../../../base/preview.ts";
 import type { CommandEnvelope, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
@@ -11,6 +9,13 @@ import { hasNearlyFullDisk } from "../../../model/node/full-disk.ts";
 import { tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
 import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { validateStackName } from "../../../model/shared/access-name.ts";
+import {
+  previewFileName,
+  previewLifetimeMs,
+  previewNameRule,
+  splitPreviewStack,
+} from "../../../model/shared/preview.ts";
 import type { Preview, PreviewOptions } from "../../../model/stack/preview.ts";
 import { coversStack } from "../../authz/rbac/images.ts";
 import { listStacks } from "../../authz/rbac/stack-owner.ts";

@@ -1,6 +1,5 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMaximum } from "../../../base/collections.ts";
-import { describeDownNodes } from "../../../base/down-nodes.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
@@ -8,6 +7,7 @@ import { getNodeName } from "../../../model/node/description.ts";
 import { type HeldService, hasUnfinishedRelease, isCanaryPhase, isHeld } from "../../../model/release/hold.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
+import { describeDownNodes } from "../../../model/shared/down-nodes.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
 import { isSwitching } from "../../../model/stack/compose-takeover.ts";
 import type { DeployStep } from "../../../model/stack/order.ts";

@@ -1,9 +1,9 @@
-import type { KeptService } from "../../../base/kept-services.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { isDatabaseService } from "../../../model/service/database-service.ts";
 import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import type { KeptService } from "../../../model/shared/kept-services.ts";
 import { listDataSources } from "../../../model/stack/spec.ts";
 import { type Deploy, getSpec, listRecordedServices } from "./history.ts";
 

@@ -1,9 +1,9 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { getStorageName } from "../../../base/standby-storage.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
+import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import type { Standby } from "../../../model/volume/standby.ts";
 import { getIdParameter, respondNoContent } from "../../api/command-route.ts";

@@ -1,12 +1,12 @@
 import { precondition, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { getStorageName } from "../../../base/standby-storage.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import {
   attractsTasks,
   getOldCopy,

@@ -1,4 +1,4 @@
-import type { TimestampedLogLine } from "../../../base/log-position.ts";
+import type { TimestampedLogLine } from "../../../model/shared/log-position.ts";
 import type { LogTask } from "../../api/backend.ts";
 
 /** A task's stream is paused while this much of its log is waiting for the lines of other tasks. */

@@ -1,5 +1,5 @@
-import { parseSince, parseTimestampNanos, type TimestampedLogLine } from "../../../base/log-position.ts";
 import { getNodeName } from "../../../model/node/description.ts";
+import { parseSince, parseTimestampNanos, type TimestampedLogLine } from "../../../model/shared/log-position.ts";
 import type { LogsRequest, LogTask } from "../../api/backend.ts";
 import { getTargetTasks, hasLog, type LogReader, type LogStreamOutcome, type RelayPort } from "./log-source.ts";
 import { LogMerger, type MergeInput } from "./merge.ts";

@@ -10,7 +10,7 @@ import {
   parseTimestampNanos,
   ReplayFilter,
   type TimestampedLogLine,
-} from "../../../base/log-position.ts";
+} from "../../../model/shared/log-position.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import type { LogsRequest } from "../../api/backend.ts";
 import type { LogReader, LogSource, LogStreamOutcome, PlacedTask, RelayPort } from "./log-source.ts";

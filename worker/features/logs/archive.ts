@@ -5,13 +5,13 @@ import { getErrorMessage, hasErrorCode } from "../../../base/error.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
-import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
 import {
   type ArchivedLog,
   type ArchiveFilter,
   logArchiveLimits,
   matchesArchiveFilter,
 } from "../../../model/logs/archive.ts";
+import { parseSince, parseTimestampNanos } from "../../../model/shared/log-position.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { Semaphore } from "../../io/executor/semaphore.ts";
 import { getDiskSpace, isFull } from "../../io/host/disk-space.ts";

@@ -2,7 +2,7 @@ import type { Duplex } from "node:stream";
 import { precondition, SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
-import { getStorageName } from "../../../base/standby-storage.ts";
+import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import type {
   StandbyDataRequest,
   StandbyExportRequest,

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { getErrorMessage, precondition } from "../../../base/error.ts";
-import { getStorageName } from "../../../base/standby-storage.ts";
+import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import {
   type CaptureReport,
   type StageReport,

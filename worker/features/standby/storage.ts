@@ -1,6 +1,6 @@
 import { statfs } from "node:fs/promises";
 import { precondition } from "../../../base/error.ts";
-import { getStorageName } from "../../../base/standby-storage.ts";
+import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { listVolumeFiles } from "../../io/volumes/file-list.ts";

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
-import { formatSince, minNanos, parseTimestampNanos } from "../../../base/log-position.ts";
+import { formatSince, minNanos, parseTimestampNanos } from "../../../model/shared/log-position.ts";
 import type { LogLine, LogRequest } from "../../engine/engine.ts";
 
 /** Reads one task's log in batches of lines, from its container or from an archive. */

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from "node:util";
 import { isEngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
-import { parseStorageName } from "../../../base/standby-storage.ts";
 import {
   maxVolumesPerNode,
   type ReportedVolume,
@@ -17,6 +16,7 @@ import {
   volumeMarkQuery,
   volumeUsageQuery,
 } from "../../../model/parse/node-queries.ts";
+import { parseStorageName } from "../../../model/shared/standby-storage.ts";
 import { maxStandbysPerNode } from "../../../model/volume/standby-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { listFilledPaths } from "../../engine/volumes/host-path.ts";

@@ -1,9 +1,9 @@
 import { Check, Copy, SearchX } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
-import { isPreviewScope } from "../../../../base/preview.ts";
 import type { LiveTask } from "../../../../model/api/live.ts";
 import type { Task } from "../../../../model/api/responses.ts";
+import { isPreviewScope } from "../../../../model/shared/preview.ts";
 import { useClusterSelector } from "../data/live.ts";
 import { getNodePath, getStackPath } from "../data/navigation.ts";
 import { useRelativeTime } from "../data/time.ts";

@@ -1,8 +1,8 @@
 import { type ReactNode, useState } from "react";
-import { validateCallerName, validateGrantedStack } from "../../../../base/access-name.ts";
 import { generateSessionToken } from "../../../../client/authorization.ts";
 import type { Grant, Warnings, Whoami } from "../../../../model/api/responses.ts";
 import { accessRoles } from "../../../../model/cluster/access.ts";
+import { validateCallerName, validateGrantedStack } from "../../../../model/shared/access-name.ts";
 import { callApi } from "../data/api.ts";
 import { getStackNames } from "../data/derive.ts";
 import { toSentence } from "../data/error-text.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
-import { everyLoss } from "../../../../base/loss-names.ts";
 import { findBackups } from "../../../../model/backup/stored-backup.ts";
+import { everyLoss } from "../../../../model/shared/loss-names.ts";
 import { findProblems } from "../../../api/overview/problem.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { createDraft } from "../../../store/draft.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { everyLoss } from "../../../../base/loss-names.ts";
 import { getRequestedService } from "../../../../model/release/hold.ts";
 import { automaticUpdateAuthor } from "../../../../model/service/follow.ts";
+import { everyLoss } from "../../../../model/shared/loss-names.ts";
 import { isRunning } from "../../../../model/task/task.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { describeFailedBackup } from "../rollout-warning.ts";

@@ -1,6 +1,5 @@
 import { badRequest } from "../../../../base/error.ts";
 import { asString, getField } from "../../../../base/json.ts";
-import { splitPreviewStack } from "../../../../base/preview.ts";
 import { toPrintable } from "../../../../base/printable.ts";
 import type { MissingLayersRequest, PushImageRequest } from "../../../../model/image/api.ts";
 import { type ImagePlatform, isDigest } from "../../../../model/image/image.ts";
@@ -8,6 +7,7 @@ import { imageLimits } from "../../../../model/image/limits.ts";
 import { normalizeTag } from "../../../../model/image/lookup.ts";
 import { isImageReference } from "../../../../model/parse/image-reference.ts";
 import { boundedString, list, objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
+import { splitPreviewStack } from "../../../../model/shared/preview.ts";
 import type { Call } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";
 import { coversStack, getDefaultStack } from "../../../authz/rbac/images.ts";

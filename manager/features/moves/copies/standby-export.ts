@@ -1,7 +1,7 @@
-import { parseStorageName } from "../../../../base/standby-storage.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
+import { parseStorageName } from "../../../../model/shared/standby-storage.ts";
 import { type CompleteStandby, listStandbyCopies } from "../../../../model/volume/standby.ts";
 
 /** Returns the standby copy that `skein volume ls` lists under this name, unless the node has such a volume itself. */

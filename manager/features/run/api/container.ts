@@ -1,7 +1,7 @@
 import type { Duplex } from "node:stream";
-import type { TerminalSize } from "../../../../base/docker/run-protocol.ts";
 import { asString, getField } from "../../../../base/json.ts";
 import { times } from "../../../../base/limit.ts";
+import type { TerminalSize } from "../../../../model/shared/run-protocol.ts";
 import { readBody } from "../../../api/call.ts";
 import type { Engine } from "../../../api/engine/engine.ts";
 

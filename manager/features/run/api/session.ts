@@ -1,16 +1,16 @@
 import { once } from "node:events";
 import { Duplex, PassThrough } from "node:stream";
+import { badRequest, getErrorMessage, SkeinError } from "../../../../base/error.ts";
+import { wait } from "../../../../base/io/wait.ts";
+import { count, objectSchema, readDocument } from "../../../../model/parse/schema.ts";
+import { runLeaseMs } from "../../../../model/run/run.ts";
 import {
   createFrameDecoder,
   encodeFrame,
   encodeMessage,
   type RunEvent,
   type TerminalSize,
-} from "../../../../base/docker/run-protocol.ts";
-import { badRequest, getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import { wait } from "../../../../base/io/wait.ts";
-import { count, objectSchema, readDocument } from "../../../../model/parse/schema.ts";
-import { runLeaseMs } from "../../../../model/run/run.ts";
+} from "../../../../model/shared/run-protocol.ts";
 import { isAssigned, isTerminal } from "../../../../model/task/task.ts";
 import { type ApiResponse, bufferResponse, type Call, empty, readBody } from "../../../api/call.ts";
 import { createEngine } from "../../../api/engine/engine.ts";
@@ -29,7 +29,7 @@ const stoppedError = "the task was stopped by a cancellation, a drain, a move, a
 
 const terminalSize = objectSchema<TerminalSize>({ Height: count, Width: count }, { defaults: { Height: 0, Width: 0 } });
 
-/** Connects a client to a one-off task. See `base/docker/run-protocol.ts` for the format of the connection. */
+/** Connects a client to a one-off task. See `model/shared/run-protocol.ts` for the format of the connection. */
 export async function attach(context: LocalContext, call: Call): Promise<ApiResponse> {
   const path = `/skein/v1/runs/${encodeURIComponent(call.params["id"] ?? "")}/session`;
   const send = (step: Step, signal: AbortSignal) =>

@@ -1,8 +1,8 @@
 import { type Instant, never } from "../../../../base/clock.ts";
 import { getMaximum } from "../../../../base/collections.ts";
-import { describeDownNodes } from "../../../../base/down-nodes.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
+import { describeDownNodes } from "../../../../model/shared/down-nodes.ts";
 import type { StackAction } from "../../../../model/stack/action.ts";
 import { isTerminal } from "../../../../model/task/task.ts";
 import { findCrashLoop } from "../../../plan/rollout/crash-loop.ts";

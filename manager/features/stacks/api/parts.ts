@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { totalmem } from "node:os";
 import { sum } from "../../../../base/collections.ts";
 import { SkeinError } from "../../../../base/error.ts";
-import { splitPreviewStack } from "../../../../base/preview.ts";
+import { splitPreviewStack } from "../../../../model/shared/preview.ts";
 import type { ComponentPort } from "../../../api/backend.ts";
 
 const lifetimeMs = 600_000;

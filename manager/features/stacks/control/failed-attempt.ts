@@ -1,8 +1,8 @@
 import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import { precondition } from "../../../../base/error.ts";
-import { formatRollbackCommand } from "../../../../base/kept-services.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { formatRollbackCommand } from "../../../../model/shared/kept-services.ts";
 import type { Draft } from "../../../store/draft.ts";
 import type { Deploy } from "../history.ts";
 import { putRevision } from "./retention.ts";

@@ -1,7 +1,7 @@
 import { precondition, SkeinError } from "../../../../base/error.ts";
-import { formatRollbackCommand } from "../../../../base/kept-services.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { isDatabaseService } from "../../../../model/service/database-service.ts";
+import { formatRollbackCommand } from "../../../../model/shared/kept-services.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import {
   type Deploy,

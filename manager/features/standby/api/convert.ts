@@ -1,10 +1,10 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { getStorageName } from "../../../../base/standby-storage.ts";
 import type { StandbyStatus } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { getStorageName } from "../../../../model/shared/standby-storage.ts";
 import { isBehindCopy } from "../../../../model/volume/copy-state.ts";
 import { type CompleteStandby, isKeptForUser } from "../../../../model/volume/standby.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";

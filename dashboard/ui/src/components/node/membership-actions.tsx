@@ -1,11 +1,11 @@
 import { ArrowDown, ArrowUp, Trash2 } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { useLocation } from "wouter";
-import { voterLabel } from "../../../../../base/voter-label.ts";
 import { findVolumesWithData } from "../../../../../client/volume.ts";
 import type { LiveNode } from "../../../../../model/api/live.ts";
 import type { Node } from "../../../../../model/api/responses.ts";
 import type { NodeSpec } from "../../../../../model/node/node.ts";
+import { voterLabel } from "../../../../../model/shared/voter-label.ts";
 import { callApi } from "../../data/api.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { Action } from "../action.tsx";

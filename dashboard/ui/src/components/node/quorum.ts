@@ -1,5 +1,5 @@
-import { declinesVote } from "../../../../../base/voter-label.ts";
 import type { Node } from "../../../../../model/api/responses.ts";
+import { declinesVote } from "../../../../../model/shared/voter-label.ts";
 import { pluralize } from "../format.ts";
 
 export interface QuorumEffect {

@@ -1,8 +1,8 @@
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
 import { getErrorMessage } from "../../../../../base/error.ts";
-import { failureLogLines } from "../../../../../base/failure-log.ts";
 import type { HealthOutputResponse } from "../../../../../model/api/log-responses.ts";
+import { failureLogLines } from "../../../../../model/shared/failure-log.ts";
 import { ApiResponseError } from "../../data/api.ts";
 import { type LogLine, readLogs } from "../../data/log-stream.ts";
 import { useFetch } from "../../data/use-fetch.ts";

@@ -1,7 +1,7 @@
 import { type ReactNode, useId, useState } from "react";
-import { validateStackName } from "../../../../../base/access-name.ts";
 import { validateName } from "../../../../../model/parse/name.ts";
 import { validateSecretOrConfigSpec } from "../../../../../model/parse/secret-spec.ts";
+import { validateStackName } from "../../../../../model/shared/access-name.ts";
 import { getStackNames } from "../../data/derive.ts";
 import { toSentence } from "../../data/error-text.ts";
 import { useCluster } from "../../data/live.ts";

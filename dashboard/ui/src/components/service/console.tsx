@@ -2,17 +2,17 @@ import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
 import "@xterm/xterm/css/xterm.css";
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import {
-  createFrameDecoder,
-  decodeEvent,
-  encodeFrame,
-  encodeMessage,
-} from "../../../../../base/docker/run-protocol.ts";
 import { getErrorMessage } from "../../../../../base/error.ts";
 import { parseShellWords } from "../../../../../base/text/shell-words.ts";
 import { escapeLine } from "../../../../../client/text/escape.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { RunRequest } from "../../../../../model/run/run.ts";
+import {
+  createFrameDecoder,
+  decodeEvent,
+  encodeFrame,
+  encodeMessage,
+} from "../../../../../model/shared/run-protocol.ts";
 import { callApi } from "../../data/api.ts";
 import { getWebSocketProtocols } from "../../data/session.ts";
 import { CommandLine } from "../common.tsx";

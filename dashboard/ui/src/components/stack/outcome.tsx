@@ -1,7 +1,7 @@
 import { Undo2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
-import { formatExceptions } from "../../../../../base/kept-services.ts";
+import { formatExceptions } from "../../../../../model/shared/kept-services.ts";
 import type { StackRecovery, StackRevisionDetails, StackRevisionSummary } from "../../../../../model/stack/api.ts";
 import { RollbackDialog } from "../../compose/lazy.ts";
 import { toSentence } from "../../data/error-text.ts";

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
-import { formatExceptions, getVersion } from "../../../../../base/kept-services.ts";
 import { isPartlyRunning } from "../../../../../client/stack/revisions.ts";
+import { formatExceptions, getVersion } from "../../../../../model/shared/kept-services.ts";
 import type { StackRevisionState, StackRevisionSummary } from "../../../../../model/stack/api.ts";
 import { getStackPath } from "../../data/navigation.ts";
 import { Badge, type Tone } from "../common.tsx";

@@ -1,10 +1,10 @@
 import { Check, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
-import { getStorageName } from "../../../../../base/standby-storage.ts";
 import { describeSelection, getFailoverPath } from "../../../../../client/standby.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { StandbyCopy } from "../../../../../model/api/standby-responses.ts";
 import type { StandbyStatus } from "../../../../../model/api/volume-responses.ts";
+import { getStorageName } from "../../../../../model/shared/standby-storage.ts";
 import { toSentence } from "../../data/error-text.ts";
 import { useService } from "../../data/lookup.ts";
 import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";

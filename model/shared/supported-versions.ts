@@ -1,5 +1,5 @@
-import { compareVersions } from "./release.ts";
-import { version } from "./version.ts";
+import { compareVersions } from "../../base/release.ts";
+import { version } from "../../base/version.ts";
 
 /** The oldest minor version that can run in one cluster with this version. */
 export const oldestPeerVersion = "0.4";

@@ -1,4 +1,4 @@
-import { LogFrameDecoder } from "./log-frames.ts";
+import { LogFrameDecoder } from "../../base/docker/log-frames.ts";
 
 /*
  * The connection to a one-off task carries frames in Docker's multiplexed format, in both directions. Control messages
