@@ -8,13 +8,13 @@ import {
   findCondition,
   type NodeCondition,
 } from "../../model/node/condition.ts";
-import { collectEvidence, type Evidence, listEvidenceExpiries } from "../../model/node/condition-evidence.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { isTerminal } from "../../model/task/task.ts";
 import { getNodeQuarantineReason } from "../../scheduler/placeholder-node.ts";
 import type { Draft } from "../store/draft.ts";
+import { collectEvidence, type Evidence, listEvidenceExpiries } from "./condition-evidence.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { getEvacuationTime } from "./reconcile/evacuation.ts";
 

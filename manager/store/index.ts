@@ -4,7 +4,6 @@ import { getOwner, listOuterStackKeys } from "../../model/cluster/nested-stacks.
 import type { Rows, TableName } from "../../model/cluster/view.ts";
 import { formatTls, getCoveringWildcard, listRouteReferences } from "../../model/http/claims.ts";
 import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
-import { listPathKeys } from "../../model/http/path-keys.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
@@ -22,6 +21,7 @@ import { getMissingMark } from "../../model/volume/mark.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { listVolumeRoleKeys } from "../../model/volume/roles.ts";
 import { type FeatureTrait, featureIndexes, getFeatureTraits } from "./feature-tables.ts";
+import { listPathKeys } from "./path-keys.ts";
 import { groupKey, type IndexKeyGetter } from "./table.ts";
 
 /** The secondary indexes of each table. An index maps a row to zero or more keys. */

@@ -10,7 +10,6 @@ import {
   type RouteReference,
 } from "../../model/http/claims.ts";
 import { findContentProblem } from "../../model/http/file-content.ts";
-import { getPathKey, listOverlapKeys } from "../../model/http/path-keys.ts";
 import { isReservation } from "../../model/http/reservation.ts";
 import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { listLabeledRoutes, listWeakenedUrls } from "../../model/http/serving-route.ts";
@@ -21,6 +20,7 @@ import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { findPreview, isPreviewService } from "../../model/stack/preview.ts";
 import { type IndexName, nameKey } from "./index.ts";
+import { getPathKey, listOverlapKeys } from "./path-keys.ts";
 import type { IndexedView } from "./reads.ts";
 import { getHostNames, requireRoutesWithinLimits } from "./route-limits.ts";
 import { groupKey } from "./table.ts";

@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { describeOperations } from "../../../model/operation/describe.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { overlap } from "../../../model/operation/overlap.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { findMove } from "../../../model/volume/switch.ts";
+import { describeOperations } from "../../api/convert/operation.ts";
 import { Simulation } from "../../features/backups/control/test/simulation.ts";
 import { putTakeover } from "../../features/stacks/takeover/store.ts";
 import { findRefreshObstacle } from "../../features/standby/io/refresh.ts";

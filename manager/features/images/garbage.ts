@@ -4,9 +4,9 @@ import type { View } from "../../../model/cluster/view.ts";
 import { listImageSourceNodes } from "../../../model/image/copies.ts";
 import { type ImageOwner, isCacheOnlyImage, type StoredImage } from "../../../model/image/image.ts";
 import { unusedImageGraceMs, uploadGraceMs } from "../../../model/image/limits.ts";
-import { listImageReferences } from "../../../model/image/references.ts";
 import { hasNearlyFullDisk } from "../../../model/node/full-disk.ts";
 import { isImageCacheOn } from "../../../model/registry/cache.ts";
+import { listImageReferences } from "./references.ts";
 
 export interface ImageGarbage {
   /**

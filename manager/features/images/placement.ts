@@ -1,11 +1,11 @@
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import type { ImageReports } from "../../../model/image/command.ts";
 import { getRequiredImageCopyCount, isImageStoreAvailable, targetImageCopyCount } from "../../../model/image/copies.ts";
 import { type CopyFailure, isCacheOnlyImage, type StoredImage } from "../../../model/image/image.ts";
 import { getExhaustedDirectories, hasNearlyFullDisk } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import type { ImageReports } from "./command-types.ts";
 
 export interface PlacementInputs {
   readonly leaderId: NodeId;

@@ -2,8 +2,8 @@ import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { isImageStoreAvailable } from "../../../model/image/copies.ts";
 import { isCacheOnlyImage, type StoredImage } from "../../../model/image/image.ts";
-import { listImageReferences } from "../../../model/image/references.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import { listImageReferences } from "./references.ts";
 
 /**
  * Reports the pushed images that no available node stores. Running tasks hide the loss until a task has to start on

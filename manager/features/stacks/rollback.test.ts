@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { mediaTypes } from "../../../model/image/image.ts";
-import { listImageReferences } from "../../../model/image/references.ts";
 import { networkSpec } from "../../plan/scenario/spec.ts";
+import { listImageReferences } from "../images/references.ts";
 import { deployer, StackClient } from "./test/client.ts";
 import { StackCluster } from "./test/cluster.ts";
 

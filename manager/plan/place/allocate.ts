@@ -6,7 +6,6 @@ import type { Network } from "../../../model/network/network.ts";
 import { getRequestedService, getServingService, hasServingConfig, isHeld } from "../../../model/release/hold.ts";
 import type { ConfiguredService, Service, VirtualIp } from "../../../model/service/service.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
-import { withBlockedReason } from "../../../model/task/blocked-reason.ts";
 import { isTerminal, type NetworkAttachment, type Task } from "../../../model/task/task.ts";
 import { allocateNextAddress, findPool, getIpv6AddressField } from "../../../overlay-net/ipam/network-address.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
@@ -15,6 +14,7 @@ import { getNetworks, portKey } from "../../store/index.ts";
 import { isPortTaken, yieldsPorts } from "../../store/published-ports.ts";
 import { isAddressTaken } from "../../store/reads.ts";
 import { releaseAddress } from "../../store/stopped-containers.ts";
+import { withBlockedReason } from "./blocked-reason.ts";
 import { findNetworkReuseWaitReason } from "./network-reuse.ts";
 
 /**

@@ -9,7 +9,6 @@ import { getServingService } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { findTakeoverNode } from "../../../model/stack/compose-takeover.ts";
-import { withBlockedReason } from "../../../model/task/blocked-reason.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../../model/task/task.ts";
 import { hasDataMounts, listSpecMounts } from "../../../model/volume/data-mount.ts";
@@ -26,6 +25,7 @@ import { listDataProblems } from "../../volume/slot-data.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
 import { TasksBySlot } from "../index/tasks-by-slot.ts";
+import { withBlockedReason } from "./blocked-reason.ts";
 
 /** Lazily locates the volume data of a service's slots. */
 export class SlotVolumeLocator {

@@ -1,5 +1,4 @@
 import type { View } from "../../../model/cluster/view.ts";
-import { isRejectedBy, lacksAddressOn } from "../../../model/task/blocked-reason.ts";
 import {
   compareStates,
   type FilterName,
@@ -10,6 +9,7 @@ import {
 } from "../../../model/task/task.ts";
 import { addressesPerNode } from "../../../scheduler/filter.ts";
 import { getDemand, getHostPorts, holdsResources } from "../../../scheduler/load.ts";
+import { isRejectedBy, lacksAddressOn } from "../place/blocked-reason.ts";
 import { isUnkillable } from "./stopping.ts";
 
 /*

@@ -4,7 +4,6 @@ import { asId, type NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { NodeDescription, NodeSpec } from "../../../model/node/node.ts";
 import type { OutageCause } from "../../../model/node/outage.ts";
-import { describeOperations } from "../../../model/operation/describe.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
@@ -16,6 +15,7 @@ import {
   type Task,
   type TaskState,
 } from "../../../model/task/task.ts";
+import { describeOperations } from "../../api/convert/operation.ts";
 import { managerFeatures } from "../../control/test/features.ts";
 import { explainService } from "../explain.ts";
 import { simulateOutage } from "../outage.ts";

@@ -1,9 +1,9 @@
 import { expect, test, vi } from "vitest";
 import { asId } from "../../../../base/id.ts";
 import type { JobReport } from "../../../../model/backup/job.ts";
-import { describeOperations } from "../../../../model/operation/describe.ts";
 import { parseJobReport } from "../../../../model/parse/backup/messages.ts";
 import { isLive, isRunning, type Task } from "../../../../model/task/task.ts";
+import { describeOperations } from "../../../api/convert/operation.ts";
 import type { LeaderPort, PlanContext } from "../../../io/controller/controller.ts";
 import { Simulation } from "../control/test/simulation.ts";
 import { planBackups } from "./backup-jobs.ts";

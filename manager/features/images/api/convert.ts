@@ -7,9 +7,9 @@ import {
   listConfigDigests,
   type StoredImage,
 } from "../../../../model/image/image.ts";
-import { listImageReferences } from "../../../../model/image/references.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
+import { listImageReferences } from "../references.ts";
 
 /** Lists the images, newest first. If `stack` is set, only the images of that stack are listed. */
 export function listImageSummaries(view: View, stack: string | undefined): readonly ImageSummary[] {

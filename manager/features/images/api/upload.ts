@@ -1,10 +1,10 @@
 import { SkeinError } from "../../../../base/error.ts";
 import { type LayerUploadResponse, layerContentType } from "../../../../model/image/api.ts";
-import type { ImageCommand } from "../../../../model/image/command.ts";
 import { mediaTypes } from "../../../../model/image/image.ts";
 import { type ApiResponse, bufferResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { toInternalCall } from "../../../api/forwarding/internal-call.ts";
 import type { LocalContext } from "../../../api/local-route.ts";
+import type { ImageCommand } from "../command-types.ts";
 import { selectUploadNode, type UploadNode, uploadBlob } from "./layers.ts";
 import { parseDiffId, parseStack } from "./request.ts";
 

@@ -1,7 +1,6 @@
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { RemoveImageResponse } from "../../../../model/image/api.ts";
-import type { ImageCommand } from "../../../../model/image/command.ts";
 import { json } from "../../../api/call.ts";
 import { respondNoContent } from "../../../api/command-route.ts";
 import { readJson } from "../../../api/http/body.ts";
@@ -15,6 +14,7 @@ import { countJsonBytes } from "../../../store/entry-size.ts";
 import { pushImage } from "../api/push.ts";
 import { handleRemoveImage } from "../api/routes.ts";
 import { type SavedLayer, uploadsPath } from "../api/upload.ts";
+import type { ImageCommand } from "../command-types.ts";
 import { findGarbage } from "../garbage.ts";
 import { planPlacements } from "../placement.ts";
 import { putOrDropImage, removeImage } from "./owners.ts";

@@ -1,12 +1,12 @@
 import { SkeinError } from "../../../../base/error.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
-import type { ImageCommand } from "../../../../model/image/command.ts";
 import type { ImageOwner, StoredImage } from "../../../../model/image/image.ts";
 import { getImageOwner } from "../../../../model/image/lookup.ts";
-import { listImageReferences } from "../../../../model/image/references.ts";
 import type { Context } from "../../../control/context.ts";
 import { withOwner } from "../../../control/service/share-image.ts";
 import type { Draft } from "../../../store/draft.ts";
+import type { ImageCommand } from "../command-types.ts";
+import { listImageReferences } from "../references.ts";
 
 /** Writes the image, or deletes it if it has no owner. */
 export function putOrDropImage(draft: Draft, image: StoredImage): void {

@@ -2,7 +2,6 @@ import { omit } from "../../../../base/collections.ts";
 import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
-import type { ImageCommand } from "../../../../model/image/command.ts";
 import { getUploadId, type ImageOwner, type StoredImage } from "../../../../model/image/image.ts";
 import { imageLimits } from "../../../../model/image/limits.ts";
 import { getImageOwner, resolveStoredTag } from "../../../../model/image/lookup.ts";
@@ -10,6 +9,7 @@ import { done } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";
 import { withOwner } from "../../../control/service/share-image.ts";
 import type { Draft } from "../../../store/draft.ts";
+import type { ImageCommand } from "../command-types.ts";
 
 export function saveLayer(
   draft: Draft,

@@ -3,12 +3,12 @@ import { addToCount, takeTurns } from "../../../../base/collections.ts";
 import { type ClockJump, getDeletionTime } from "../../../../model/cluster/clock-jump.ts";
 import type { CertificateFailure } from "../../../../model/http/certificate.ts";
 import type { Ingress } from "../../../../model/http/ingress.ts";
-import type { RequiredCertificate } from "../../../../model/http/required-certificates.ts";
 import { getRetryTime } from "./backoff.ts";
 import { Budget, getIssuanceKind, historyMs } from "./budget.ts";
 import { type Diagnosis, diagnoseSettings } from "./diagnosis.ts";
 import { getRenewalTime } from "./renewal.ts";
 import type { OwnedCertificate } from "./required.ts";
+import type { RequiredCertificate } from "./required-certificates.ts";
 import { type CertificateState, dayMs, getDirectory, hourMs, isFromFuture, isValidating } from "./state.ts";
 
 /** How long before its expiry an internal certificate is renewed. Its start may have been moved back. */

@@ -1,9 +1,9 @@
 import type { Change, View } from "../../../../model/cluster/view.ts";
 import { getQuotaOwner } from "../../../../model/http/quota.ts";
-import { listRequiredCertificates, type RequiredCertificate } from "../../../../model/http/required-certificates.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { findPreview } from "../../../../model/stack/preview.ts";
 import { getRoutes } from "../../../store/routes.ts";
+import { listRequiredCertificates, type RequiredCertificate } from "./required-certificates.ts";
 
 export interface OwnedCertificate extends RequiredCertificate {
   /** See `getQuotaOwner`. */

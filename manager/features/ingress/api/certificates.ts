@@ -2,9 +2,9 @@ import { X509Certificate } from "node:crypto";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { CertificateFailure } from "../../../../model/http/certificate.ts";
 import { findLeafCertificate } from "../../../../model/http/certificate.ts";
-import { findRequiredCertificate } from "../../../../model/http/required-certificates.ts";
 import { getAllHosts, type HttpRoute } from "../../../../model/http/route.ts";
 import type { Secret } from "../../../../model/service/secret.ts";
+import { findRequiredCertificate } from "../acme/required-certificates.ts";
 
 export interface Validity {
   readonly notBefore: number;

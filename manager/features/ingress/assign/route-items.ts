@@ -5,7 +5,6 @@ import { listRouteReferences, type RouteReference } from "../../../../model/http
 import { decodeContent } from "../../../../model/http/file-content.ts";
 import type { InheritedAccess } from "../../../../model/http/inherited-access.ts";
 import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../../../model/http/proxy-items.ts";
-import { listRequiredCertificates } from "../../../../model/http/required-certificates.ts";
 import {
   findFallbackPort,
   getTaskPort,
@@ -19,6 +18,7 @@ import type { Service } from "../../../../model/service/service.ts";
 import { listDnsOnlyTasks, routesToPrimary, selectBackends } from "../../../../model/task/backends.ts";
 import { compareByAddress, toBackends } from "../../../assign/shared-items.ts";
 import { getRoutes } from "../../../store/routes.ts";
+import { listRequiredCertificates } from "../acme/required-certificates.ts";
 
 interface RouteItems {
   readonly item: RoutesItem;

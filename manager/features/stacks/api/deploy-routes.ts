@@ -13,7 +13,6 @@ import type {
   StackRollbackRequest,
   StackServiceRequest,
 } from "../../../../model/stack/api.ts";
-import { getPruneExceptions } from "../../../../model/stack/prune.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../../api/call.ts";
 import { getIdParameter } from "../../../api/command-route.ts";
@@ -27,6 +26,7 @@ import { coversStack } from "../../../authz/rbac/images.ts";
 import { coversPreview, getPreviewHint } from "../../../authz/rbac/previews.ts";
 import type { RequestedService, RequestOptions } from "../control/request.ts";
 import { findStackService } from "../history.ts";
+import { getPruneExceptions } from "../prune.ts";
 import { readComposeFields } from "./compose-routes.ts";
 import {
   contentSchema,

@@ -14,7 +14,6 @@ import { type ConfiguredService, isJob, isUpdatePaused } from "../../../../model
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import type { StackDeployResponse, StackObjectChange } from "../../../../model/stack/api.ts";
 import { type DeployOrder, orderDeploy } from "../../../../model/stack/order.ts";
-import { requireUnusedForAuth } from "../../../../model/stack/pruned-auth.ts";
 import { NetworkAllocations } from "../../../control/network/allocations.ts";
 import { rejectIneffectiveSettings } from "../../../control/service/ineffective-settings.ts";
 import { shareImage } from "../../../control/service/share-image.ts";
@@ -23,6 +22,7 @@ import { createDraft, type Draft } from "../../../store/draft.ts";
 import { rejectRenamedWriters } from "../../../volume/writers.ts";
 import { findStackService, listServices } from "../history.ts";
 import { runsOnDeploy } from "../jobs.ts";
+import { requireUnusedForAuth } from "../pruned-auth.ts";
 import { mapNetworks, toRecordedSpec } from "../recorded-spec.ts";
 import { summarize } from "../warnings/summarize.ts";
 import { compareStates } from "../warnings/transition.ts";

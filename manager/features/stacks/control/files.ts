@@ -9,7 +9,6 @@ import type { Config, Secret, SecretOrConfigSpec } from "../../../../model/servi
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import type { StackObjectChange } from "../../../../model/stack/api.ts";
-import { describeForeignFile, withFileVersions } from "../../../../model/stack/file-references.ts";
 import { fileKinds, getNextVersionName, groupVersions, toVersion } from "../../../../model/stack/file-versions.ts";
 import { AuthorizationError } from "../../../authz/rbac/errors.ts";
 import { isVisible } from "../../../authz/rbac/visible-view.ts";
@@ -18,6 +17,7 @@ import { isSameStackObject } from "../../../control/service/stack.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { referenceKey } from "../../../store/index.ts";
 import { findReferencedSecretOrConfig } from "../../../store/routes.ts";
+import { describeForeignFile, withFileVersions } from "../file-references.ts";
 import { listServices } from "../history.ts";
 import { type Actor, type DeployRequest, executeAs, withSubject } from "./request.ts";
 

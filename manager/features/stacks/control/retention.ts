@@ -8,7 +8,6 @@ import { tolerateInvalidSpec } from "../../../../model/service/invalid-spec.ts";
 import { listRevisions } from "../../../../model/service/revision.ts";
 import type { StackObjectChange } from "../../../../model/stack/api.ts";
 import { fileKinds } from "../../../../model/stack/file-versions.ts";
-import { selectObsolete } from "../../../../model/stack/prune.ts";
 import type { StackPlan, StackRevision } from "../../../../model/stack/stack.ts";
 import { isTerminal } from "../../../../model/task/task.ts";
 import { requireRow } from "../../../control/check.ts";
@@ -25,6 +24,7 @@ import {
   listDeploys,
   listRecordedServices,
 } from "../history.ts";
+import { selectObsolete } from "../prune.ts";
 import { listFileUses, listMountedFiles } from "./files.ts";
 import { type Actor, attempt, executeAs } from "./request.ts";
 

@@ -1,11 +1,11 @@
 import { assertPresent } from "../../../../../base/assert.ts";
 import { getConfirmedTime } from "../../../../../model/cluster/clock-jump.ts";
 import type { Ingress } from "../../../../../model/http/ingress.ts";
-import type { RequiredCertificate } from "../../../../../model/http/required-certificates.ts";
 import { Issuer } from "../../../../ca/io/certificate.ts";
 import type { Job, Planner } from "../../../../io/controller/controller.ts";
 import { type Job as AcmeWork, type CertificatePlan, planCertificates } from "../plan.ts";
 import { listClusterCertificates } from "../required.ts";
+import type { RequiredCertificate } from "../required-certificates.ts";
 import type { CertificateState } from "../state.ts";
 import type { AcmeClient } from "./acme-client.ts";
 import { createAcmeAccount, createInternalCa, issueInternal } from "./certificates.ts";

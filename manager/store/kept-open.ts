@@ -1,6 +1,6 @@
-import type { Service } from "../service/service.ts";
-import type { ServiceSpec } from "../service/spec.ts";
-import { accessKeys, getRouteLabel, parseStoredRoutes } from "./route.ts";
+import { accessKeys, getRouteLabel, parseStoredRoutes } from "../../model/http/route.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 
 /**
  * Adds the service's `keptOpenLabels` to a spec that lacks them. No compose file has these labels, so the next deploy

@@ -1,6 +1,6 @@
-import type { Network } from "../network/network.ts";
-import { isSame } from "../service/spec-equality.ts";
-import type { BlockedReason, FilterName, Task } from "./task.ts";
+import type { Network } from "../../../model/network/network.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import type { BlockedReason, FilterName, Task } from "../../../model/task/task.ts";
 
 /** Returns the task with a status that explains why it is pending, or the same object if it already has that status. */
 export function withBlockedReason(task: Task, { error, ...blocked }: BlockedReason & { readonly error: string }): Task {

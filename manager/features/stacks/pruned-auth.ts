@@ -1,6 +1,6 @@
-import { precondition } from "../../base/error.ts";
-import { isHttpLabel } from "../http/route.ts";
-import { listAuthServices, type NamedLabels } from "./spec.ts";
+import { precondition } from "../../../base/error.ts";
+import { isHttpLabel } from "../../../model/http/route.ts";
+import { listAuthServices, type NamedLabels } from "../../../model/stack/spec.ts";
 
 interface Pruning {
   readonly stack: string;

@@ -1,7 +1,7 @@
-import type { View } from "../cluster/view.ts";
-import { getRequestedService } from "../release/hold.ts";
-import { isTerminal } from "../task/task.ts";
-import { getSpecDigest, getStackName } from "./lookup.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getSpecDigest, getStackName } from "../../../model/image/lookup.ts";
+import { getRequestedService } from "../../../model/release/hold.ts";
+import { isTerminal } from "../../../model/task/task.ts";
 
 /** A service that refers to an image by digest. */
 export interface ImageReference {

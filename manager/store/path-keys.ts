@@ -1,4 +1,4 @@
-import type { HttpRoute } from "./route.ts";
+import type { HttpRoute } from "../../model/http/route.ts";
 
 /* Index keys that find the routes above and below a path. The proxy ignores case, and matches whole segments. */
 

@@ -1,7 +1,7 @@
-import type { View } from "../cluster/view.ts";
-import { type CertificateIssuer, getCertificateId } from "./certificate.ts";
-import { getCoveringWildcard } from "./claims.ts";
-import { getAllHosts, type HttpRoute } from "./route.ts";
+import type { View } from "../../../../model/cluster/view.ts";
+import { type CertificateIssuer, getCertificateId } from "../../../../model/http/certificate.ts";
+import { getCoveringWildcard } from "../../../../model/http/claims.ts";
+import { getAllHosts, type HttpRoute } from "../../../../model/http/route.ts";
 
 export interface RequiredCertificate {
   readonly id: string;

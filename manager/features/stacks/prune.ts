@@ -1,6 +1,6 @@
-import type { StackContent, StackDeployRequest } from "./api.ts";
-import { groupVersions } from "./file-versions.ts";
-import type { NamedLabels } from "./spec.ts";
+import type { StackContent, StackDeployRequest } from "../../../model/stack/api.ts";
+import { groupVersions } from "../../../model/stack/file-versions.ts";
+import type { NamedLabels } from "../../../model/stack/spec.ts";
 
 type KeptNames = NonNullable<StackDeployRequest["Keep"]>;
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import type { SiteCertificate } from "./certificate.ts";
-import type { Ingress } from "./ingress.ts";
+import type { SiteCertificate } from "../../../../model/http/certificate.ts";
+import type { Ingress } from "../../../../model/http/ingress.ts";
+import { parseRoutes } from "../../../../model/http/route.ts";
 import { listRequiredCertificates } from "./required-certificates.ts";
-import { parseRoutes } from "./route.ts";
 
 const [wildcard, covered, deeper] = ["*.shop.test", "www.shop.test", "a.b.shop.test"];
 

@@ -1,6 +1,6 @@
-import { listRouteReferences, type RouteReference } from "../http/claims.ts";
-import { parseStoredRoutes } from "../http/route.ts";
-import type { NamedLabels } from "./spec.ts";
+import { listRouteReferences, type RouteReference } from "../../../model/http/claims.ts";
+import { parseStoredRoutes } from "../../../model/http/route.ts";
+import type { NamedLabels } from "../../../model/stack/spec.ts";
 
 /** The fields that refer to secrets and configs. Both a client's spec and a stored spec have them. */
 interface FileUser extends NamedLabels {

@@ -1,8 +1,8 @@
-import type { ServiceOperation } from "../api/responses.ts";
-import { describeUpdateWait } from "../service/availability.ts";
-import type { Service } from "../service/service.ts";
-import { listOperations, type Operation, type OperationView } from "./operation.ts";
-import { findConflict, getBlocker } from "./overlap.ts";
+import type { ServiceOperation } from "../../../model/api/responses.ts";
+import { listOperations, type Operation, type OperationView } from "../../../model/operation/operation.ts";
+import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
+import { describeUpdateWait } from "../../../model/service/availability.ts";
+import type { Service } from "../../../model/service/service.ts";
 
 /** Lists what the service is doing, and what each operation is waiting for. */
 export function describeOperations(view: OperationView, service: Service): readonly ServiceOperation[] {

@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
-import type { ConditionKind } from "./condition.ts";
-import { getHostname } from "./description.ts";
-import { getFlappingEnd } from "./flapping.ts";
-import type { Node } from "./node.ts";
-import { getEncryptionFix } from "./reachability.ts";
+import type { ConditionKind } from "../../model/node/condition.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { getFlappingEnd } from "../../model/node/flapping.ts";
+import type { Node } from "../../model/node/node.ts";
+import { getEncryptionFix } from "../../model/node/reachability.ts";
 
 /** A sign that a node has a condition. */
 export interface Evidence {

@@ -1,7 +1,7 @@
 import { omit } from "../../base/collections.ts";
-import type { Labels } from "../cluster/meta.ts";
-import type { HostClaim } from "./claims.ts";
-import { getRouteLabel, parseStoredRoutes, routeKeys } from "./route.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import type { HostClaim } from "../../model/http/claims.ts";
+import { getRouteLabel, parseStoredRoutes, routeKeys } from "../../model/http/route.ts";
 
 /** Returns the labels without these hosts and paths. A route that has no host left is removed. */
 export function omitClaims(original: Labels, claims: readonly HostClaim[]): Labels {
