@@ -289,7 +289,7 @@ test("tests do not sleep", () => {
  * depends only on its input.
  */
 function isPureCrypto(file: string, pattern: RegExp): boolean {
-  if (pattern.source !== 'from "node:' || !/^manager\/ca\//.test(file)) return false;
+  if (pattern.source !== 'from "node:' || !/^manager\/(ca|problems)\//.test(file)) return false;
   const used = [...(read(file) ?? "").matchAll(/from "(node:[a-z/]+)"/g)].map((match) => match[1]);
   return used.every((name) => name === "node:crypto");
 }

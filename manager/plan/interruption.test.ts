@@ -3,7 +3,7 @@ import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";
-import { findProblems } from "../api/overview/problem.ts";
+import { findProblems } from "../problems/problem.ts";
 import { ScenarioRunner } from "./scenario/runner.ts";
 
 function start(options: string) {

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { isLive } from "../../model/task/task.ts";
-import { findRollbackProblems } from "../api/overview/update-problem.ts";
 import { summarizeRoutes } from "../features/ingress/api/summary.ts";
+import { findRollbackProblems } from "../problems/update-problem.ts";
 import { passwordFile, RouteScenario, route } from "./scenario/routes.ts";
 
 const restrictions = {

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { getConditions } from "../../model/node/condition.ts";
 import { isRunning } from "../../model/task/task.ts";
-import { findProblems } from "../api/overview/problem.ts";
+import { findProblems } from "../problems/problem.ts";
 import { ScenarioRunner } from "./scenario/runner.ts";
 
 /** Starts five nodes, and one task of `web` on w1 that may also run elsewhere. */

@@ -4,12 +4,12 @@ import { getServingService } from "../../model/release/hold.ts";
 import { attractsTasks } from "../../model/volume/copy-state.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
 import { findMove } from "../../model/volume/switch.ts";
-import { findProblems } from "../api/overview/problem.ts";
 import { describeNewerCopies } from "../features/backups/restore-plan.ts";
 import { findRetryableReturn } from "../features/moves/move-start.ts";
 import { getNextAttempt } from "../plan/drain-moves.ts";
 import { joinCommand } from "../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
+import { findProblems } from "../problems/problem.ts";
 import { findLostSource } from "./move-checks.ts";
 import { formatLostDataHint } from "./recovery.ts";
 

@@ -1,9 +1,9 @@
 import { times } from "../../base/limit.ts";
-import { countTasks } from "../../manager/api/convert/service.ts";
 import { isLaterState } from "../../manager/plan/reconcile/action.ts";
 import { isFenced } from "../../manager/plan/reconcile/down-node.ts";
 import { isOutdated } from "../../manager/plan/reconcile/outdated.ts";
 import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
+import { countTasks } from "../../manager/problems/task-counts.ts";
 import type { AppliedChange, State } from "../../manager/store/state.ts";
 import { getMinAvailable } from "../../model/labels/min-available.ts";
 import { isStopped } from "../../model/labels/stopped.ts";

@@ -1,11 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
+import { countTasks } from "../../problems/task-counts.ts";
 import { sample } from "../test/fake-manager.ts";
 import { convertEvent } from "./event.ts";
 import { formatRfc3339 } from "./meta.ts";
 import { convertNetwork } from "./network.ts";
 import { convertNode } from "./node.ts";
-import { convertService, countTasks } from "./service.ts";
+import { convertService } from "./service.ts";
 import { convertTask } from "./task.ts";
 
 const at = "2026-01-02T03:04:05.12Z";

@@ -1,6 +1,5 @@
 import { nanosPerMs } from "../../../base/clock.ts";
 import type * as answer from "../../../model/api/responses.ts";
-import type { View } from "../../../model/cluster/view.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { getStopCause, isStopped } from "../../../model/labels/stopped.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
@@ -9,11 +8,10 @@ import { getStopGraceMs } from "../../../model/service/data-priority.ts";
 import { getFailureAction } from "../../../model/service/failure-action.ts";
 import { findActiveRun } from "../../../model/service/job-run.ts";
 import { getMajority, keepsMajority } from "../../../model/service/members.ts";
-import { getMode, isJob, type Mode, type Service } from "../../../model/service/service.ts";
+import { isJob, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../../../model/service/spec.ts";
-import { failsReadyCheck } from "../../../model/task/checks.ts";
-import { isCommand } from "../../../model/task/role.ts";
-import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
+import { type Task } from "../../../model/task/task.ts";
+import { countTasks } from "../../problems/task-counts.ts";
 import { withTaskNetworks } from "./adjust-spec.ts";
 import { toProgressStatus } from "./docker-progress.ts";
 import { buildResponse, convertMeta, formatOptionalRfc3339, formatRfc3339, zeroTime } from "./meta.ts";
@@ -109,64 +107,6 @@ function getIdleUpdateStatus({ spec, runs, updateStatus }: Service): answer.Upda
 
 function getNextExecution({ spec, runs }: Service): string | undefined {
   return parseSchedule(spec.Labels)?.suspend === false ? formatOptionalRfc3339(runs?.due) : undefined;
-}
-
-/** Omits the tasks that were stopping when their node went down. They never get `away`, and would count as running. */
-export function omitStoppingTasksOnDownNodes(view: View, tasks: Iterable<Task>): readonly Task[] {
-  const isOnDownNode = ({ nodeId }: Task): boolean =>
-    nodeId !== undefined && view.node(nodeId)?.status.state === "down";
-  return [...tasks].filter((task) => task.status.state !== "running" || isDesiredAlive(task) || !isOnDownNode(task));
-}
-
-/** After a restore, a task counts as interrupted until its node has reported, because that node may no longer exist. */
-export function listCountedTasks(view: View, { id }: Service): readonly Task[] {
-  return omitStoppingTasksOnDownNodes(view, view.tasksOfService(id)).map((task) =>
-    task.nodeId !== undefined && view.volumeReport(task.nodeId)?.isFromBackup === true
-      ? { ...task, status: { ...task.status, isInterrupted: true } }
-      : task,
-  );
-}
-
-/** Counts tasks for `docker service ls`. For a job, only the current iteration is counted. */
-export function countTasks(service: Service, tasks: Iterable<Task>): answer.TaskCounts {
-  const mode = getMode(service.spec.Mode);
-  const countedTasks = [...tasks].filter((task) =>
-    isJob(service.spec) ? task.jobIteration === service.jobIteration : !isCommand(task),
-  );
-  const count = (accepts: (task: Task) => boolean): number => countedTasks.filter(accepts).length;
-  const countDesiredTasks = (): number => {
-    switch (mode.kind) {
-      case "replicated":
-        return mode.replicas;
-      case "replicated-job":
-        return mode.concurrent;
-      case "global":
-        return count((task) => task.desiredState === "running" && task.away === undefined);
-      case "global-job":
-        return count(
-          (task) => task.desiredState === "complete" && task.away === undefined && task.status.state !== "complete",
-        );
-    }
-  };
-  // Count each slot or node only once, because a task on a failed node and its replacement may both have completed.
-  const countCompletedTasks = (): number => {
-    const completedTasks = isJob(service.spec) ? countedTasks.filter((task) => task.status.state === "complete") : [];
-    return new Set(completedTasks.map((task) => getCompletionKey(mode.kind, task))).size;
-  };
-  const isCounted = ({ status, away }: Task): boolean =>
-    status.state === "running" && !status.isInterrupted && away === undefined;
-  const UnreadyTasks = count((task) => isCounted(task) && isDesiredAlive(task) && failsReadyCheck(task));
-  return {
-    RunningTasks: count(isCounted),
-    DesiredTasks: countDesiredTasks(),
-    CompletedTasks: countCompletedTasks(),
-    ...(UnreadyTasks > 0 && { UnreadyTasks }),
-  };
-}
-
-/** Returns the slot of a replicated job's task, or the node of a global job's task. */
-function getCompletionKey(kind: Mode["kind"], task: Task): string | number | undefined {
-  return kind === "replicated-job" ? task.slot : task.nodeId;
 }
 
 const nanosPerSecond = 1_000_000_000;

@@ -13,9 +13,9 @@ import { getAutomaticRollback, getUpdateFailure } from "../../../model/service/u
 import { isOutOfMemoryError } from "../../../model/task/out-of-memory.ts";
 import { taskStates } from "../../../model/task/task.ts";
 import { features } from "../../features/registry.ts";
+import { countRunning } from "../../problems/task-problem.ts";
 import type { ManagerBackend, NodeBackend } from "../backend.ts";
 import { parseLenientBoolean } from "../http/query.ts";
-import { countRunning } from "../overview/task-problem.ts";
 import { listVisibleServices } from "../rows.ts";
 import { createClusterGauges, createNodeGauges } from "./gauges.ts";
 import { listMonitoredServices } from "./services.ts";

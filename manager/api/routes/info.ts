@@ -3,11 +3,11 @@ import { mayBeDrill } from "../../../model/cluster/generation.ts";
 import { formatConditions } from "../../../model/node/condition-message.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
+import { findTwoManagersAdvice } from "../../problems/quorum-problem.ts";
 import type { ReadBackend } from "../backend.ts";
 import { type ApiResponse, type ClusterRoute, json, readRoute } from "../call.ts";
 import { buildResponse } from "../convert/meta.ts";
 import { convertCluster } from "../convert/swarm.ts";
-import { findTwoManagersAdvice } from "../overview/quorum-problem.ts";
 
 /** Routes for the cluster-wide part of `/info` and `/skein/v1/status`. */
 export function infoRoutes(): readonly ClusterRoute[] {

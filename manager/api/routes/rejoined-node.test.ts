@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { findNodeProblems } from "../overview/problem.ts";
+import { findNodeProblems } from "../../problems/problem.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { findNodeProblems } from "../overview/problem.ts";
+import { findNodeProblems } from "../../problems/problem.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { findProblems } from "../../api/overview/problem.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
+import { findProblems } from "../../problems/problem.ts";
 
 const address = { "skein.public-address": "203.0.113.7" };
 

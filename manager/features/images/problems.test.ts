@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { mediaTypes, type StoredImage } from "../../../model/image/image.ts";
-import { findProblems } from "../../api/overview/problem.ts";
 import { FakeManager, sample } from "../../api/test/fake-manager.ts";
+import { findProblems } from "../../problems/problem.ts";
 
 const [up, down] = [asId<"node">("up"), asId<"node">("down")];
 const digest = `sha256:${"1".repeat(64)}`;

@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { findProblems } from "../../api/overview/problem.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { findProblems } from "../../problems/problem.ts";
 import { StackCluster } from "../stacks/test/cluster.ts";
 
 let scenario: ScenarioRunner;

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { omit } from "../../../base/collections.ts";
 import { isAvailable } from "../../../model/task/task.ts";
-import { findProblems } from "../../api/overview/problem.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { findProblems } from "../../problems/problem.ts";
 import { apply } from "../../store/state.ts";
 import { redundancy } from "./feature.ts";
 

@@ -6,7 +6,7 @@ import { limits } from "../../../base/limit.ts";
 import { complete } from "../../../base/pausable.ts";
 import type { Permissions } from "../../../model/cluster/access.ts";
 import { isReplica } from "../../../model/release/hold.ts";
-import { findNotices } from "../../api/overview/problem.ts";
+import { findNotices } from "../../problems/problem.ts";
 import { createDraft } from "../../store/draft.ts";
 import { advance } from "./control/advance.ts";
 import { managerFeature } from "./manager.ts";

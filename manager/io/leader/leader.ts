@@ -34,7 +34,6 @@ import type {
   ManagerBackend,
   SwarmEvent,
 } from "../../api/backend.ts";
-import { findNotices, findProblems } from "../../api/overview/problem.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import type { Signer, SignerOptions } from "../../ca/io/signer.ts";
 import { createJoinToken, secretBytes } from "../../ca/join-token.ts";
@@ -44,6 +43,7 @@ import { explainService } from "../../plan/explain.ts";
 import { simulateOutage } from "../../plan/outage.ts";
 import { isUpToDate } from "../../plan/reconcile/outdated.ts";
 import { previewMoves } from "../../plan/reconcile/rebalance.ts";
+import { findNotices, findProblems } from "../../problems/problem.ts";
 import { isMigrated } from "../../store/migration/state.ts";
 import { captureSnapshot } from "../../store/snapshot.ts";
 import { getNextCaRotationStep } from "../certificates/ca-rotation.ts";

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { conditionRules } from "../../../model/node/condition.ts";
 import type { RaftStatus } from "../../../raft/io/types.ts";
-import { findNodeProblems } from "../../api/overview/problem.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { findNodeProblems } from "../../problems/problem.ts";
 import { StalledLogDetector } from "./stalled-logs.ts";
 
 test("reports a reachable manager that saves no entry for 30 seconds, until it makes progress", () => {

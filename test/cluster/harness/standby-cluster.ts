@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { expect } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
-import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { findProblems } from "../../../manager/problems/problem.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { BackupSummary } from "../../../model/backup/api.ts";
 import type { Standby } from "../../../model/volume/standby.ts";

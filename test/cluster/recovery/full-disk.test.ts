@@ -4,8 +4,8 @@ import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { findProblems } from "../../../manager/api/overview/problem.ts";
 import { Manager } from "../../../manager/io/manager.ts";
+import { findProblems } from "../../../manager/problems/problem.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 

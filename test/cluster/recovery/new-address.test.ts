@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { findProblems } from "../../../manager/problems/problem.ts";
 import { readIdentity, writeIdentity } from "../../../node/state/identity.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { findNodeProblems } from "../../../manager/api/overview/problem.ts";
+import { findNodeProblems } from "../../../manager/problems/problem.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { joinManager, startPair, waitForVotes } from "../harness/managers.ts";

@@ -2,7 +2,7 @@ import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
-import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { findProblems } from "../../../manager/problems/problem.ts";
 import { StandbySource } from "../../../worker/features/standby/source.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";

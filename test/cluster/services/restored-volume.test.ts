@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
-import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { findProblems } from "../../../manager/problems/problem.ts";
 import { StandbyTarget } from "../../../worker/features/standby/target.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";
 import { until } from "../harness/cluster.ts";

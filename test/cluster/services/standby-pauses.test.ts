@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vite
 import { assertPresent } from "../../../base/assert.ts";
 import { omit } from "../../../base/collections.ts";
 import { skein } from "../../../cli/test/session.ts";
-import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { findProblems } from "../../../manager/problems/problem.ts";
 import { VolumeSnapshot } from "../../../worker/features/standby/snapshot.ts";
 import { StandbySource } from "../../../worker/features/standby/source.ts";
 import { hasMountNamespaces } from "../../runner/host.ts";

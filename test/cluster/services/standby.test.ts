@@ -6,7 +6,7 @@ import { dirname } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { skein } from "../../../cli/test/session.ts";
-import { findProblems } from "../../../manager/api/overview/problem.ts";
+import { findProblems } from "../../../manager/problems/problem.ts";
 import type { StandbyStatus } from "../../../model/api/volume-responses.ts";
 import { MoveTarget } from "../../../worker/features/moves/target.ts";
 import { StandbyHandler } from "../../../worker/features/standby/handler.ts";

@@ -4,12 +4,12 @@ import { formatConditions } from "../../../../model/node/condition-message.ts";
 import type { NodePlacementResult } from "../../../../model/node/fit.ts";
 import { isHeld } from "../../../../model/release/hold.ts";
 import { features } from "../../../features/registry.ts";
+import { findServiceProblems, sortBySeverity } from "../../../problems/problem.ts";
+import { describeRestartLimits } from "../../../problems/task-problem.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../call.ts";
 import { describeOperations } from "../../convert/operation.ts";
 import { convertUpdate } from "../../convert/service.ts";
-import { findServiceProblems, sortBySeverity } from "../../overview/problem.ts";
-import { describeRestartLimits } from "../../overview/task-problem.ts";
 import { findService } from "../../rows.ts";
 
 /**

@@ -11,12 +11,12 @@ import { withPreviews } from "../../../authz/rbac/previews.ts";
 import { isVisible, VisibleView } from "../../../authz/rbac/visible-view.ts";
 import type { CommittedChange } from "../../backend.ts";
 import type { ApiResponse, Call } from "../../call.ts";
+import { type SummaryTable, summaries } from "../../convert/live-summary.ts";
 import { tryCluster } from "../../forwarding/try-cluster.ts";
 import { serializeInBatches } from "../../http/json-list.ts";
 import { encodeJsonLine } from "../../http/streams.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
-import { ProblemTracker } from "../../overview/problem-tracker.ts";
-import { type SummaryTable, summaries } from "../../overview/summary.ts";
+import { ProblemTracker } from "../../problem-tracker.ts";
 import { deriveDraftKey } from "./draft-key.ts";
 
 /**

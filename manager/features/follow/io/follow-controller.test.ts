@@ -7,9 +7,9 @@ import { isNewDigest } from "../../../../model/service/follow.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { isTerminal, type TaskState } from "../../../../model/task/task.ts";
-import { findNotices, findServiceProblems } from "../../../api/overview/problem.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { TestLeader } from "../../../plan/scenario/leader.ts";
+import { findNotices, findServiceProblems } from "../../../problems/problem.ts";
 import { AlertNotifier } from "../../monitoring/io/alerts.ts";
 import { createFollowController } from "./follow-controller.ts";
 

@@ -4,11 +4,11 @@ import { asId } from "../../../../base/id.ts";
 import type { SiteCertificate } from "../../../../model/http/certificate.ts";
 import type { ProxyHealth } from "../../../../model/http/node-status.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
-import { findProblems } from "../../../api/overview/problem.ts";
-import { ProblemTracker } from "../../../api/overview/problem-tracker.ts";
+import { ProblemTracker } from "../../../api/problem-tracker.ts";
 import { FakeEndpoint } from "../../../api/test/fake-endpoint.ts";
 import { sample } from "../../../api/test/fake-manager.ts";
 import { VisibleView } from "../../../authz/rbac/visible-view.ts";
+import { findProblems } from "../../../problems/problem.ts";
 
 const dayMs = 86_400_000;
 const meta = { version: 1, createdAt: sample.at, updatedAt: sample.at };

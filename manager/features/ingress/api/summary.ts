@@ -26,7 +26,7 @@ import { isUnconfirmed, selectBackends } from "../../../../model/task/backends.t
 import { failsReadyCheck } from "../../../../model/task/checks.ts";
 import { type ClosedPorts, describeClosedPorts } from "../../../../model/task/closed-ports.ts";
 import { isRunning, type Task } from "../../../../model/task/task.ts";
-import { countRunning, findTaskProblems } from "../../../api/overview/task-problem.ts";
+import { countRunning, findTaskProblems } from "../../../problems/task-problem.ts";
 import { type CertificateState, getIssuerName, listRouteCertificates } from "./certificates.ts";
 import { checkCertificate, checkProxies, checkRejections, checkRequests } from "./problems.ts";
 import { ProxyReports } from "./proxies.ts";

@@ -2,7 +2,7 @@ import { type Alert, isHeartbeat, listAlertReceivers } from "../../../../model/c
 import type { Node } from "../../../../model/node/node.ts";
 import type { Problem } from "../../../api/doctor/report.ts";
 import type { DoctorPort } from "../../../api/doctor/run.ts";
-import { findTwoManagersAdvice } from "../../../api/overview/quorum-problem.ts";
+import { findTwoManagersAdvice } from "../../../problems/quorum-problem.ts";
 
 const noWebhook: Problem = {
   cause: "no webhook receives alerts",

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
-import { findNotices, findProblems } from "../../../api/overview/problem.ts";
 import { FakeManager, sample } from "../../../api/test/fake-manager.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { TestLeader } from "../../../plan/scenario/leader.ts";
+import { findNotices, findProblems } from "../../../problems/problem.ts";
 import type { WebhookRequest } from "../alert-message.ts";
 import { AlertNotifier, createAlertController } from "./alerts.ts";
 import { readTaskOutput } from "./task-output.ts";

@@ -9,8 +9,8 @@ import { getTimeIfClockWasBehind } from "../../../../model/cluster/clock-jump.ts
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { findPreview } from "../../../../model/stack/preview.ts";
-import { isAwaitingTasks } from "../../../api/overview/task-problem.ts";
 import type { Controller, Job } from "../../../io/controller/controller.ts";
+import { isAwaitingTasks } from "../../../problems/task-problem.ts";
 import type { FeaturePort, Notice } from "../../feature.ts";
 import { type AlertMessage, buildWebhookRequest, labelForDrill, type WebhookRequest } from "../alert-message.ts";
 import { ProblemHistory } from "../problem-history.ts";

@@ -3,11 +3,11 @@ import { assertPresent } from "../../../../base/assert.ts";
 import { asId } from "../../../../base/id.ts";
 import type { TaskTraffic } from "../../../../model/http/node-status.ts";
 import { isAvailable } from "../../../../model/task/task.ts";
-import { findProblems } from "../../../api/overview/problem.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { computeItems } from "../../../plan/scenario/items.ts";
 import { nodeStatus } from "../../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../../plan/scenario/runner.ts";
+import { findProblems } from "../../../problems/problem.ts";
 import { createCanaryController } from "./canary-monitor.ts";
 
 const route = "skein.http.host=shop.test skein.http.port=80 skein.http.tls=off";

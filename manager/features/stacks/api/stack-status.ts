@@ -6,8 +6,8 @@ import { type ConfiguredService, isJob } from "../../../../model/service/service
 import type { StackAction } from "../../../../model/stack/action.ts";
 import type { StackActionStatus, StackStatusRow } from "../../../../model/stack/api.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
-import { countTasks } from "../../../api/convert/service.ts";
 import { evaluateReplicas } from "../../../plan/rollout/health.ts";
+import { countTasks } from "../../../problems/task-counts.ts";
 import { decideAction } from "../actions/decide.ts";
 import { listConfirmedTasks, listDownNodes } from "../down-nodes.ts";
 import { runsOnDeploy } from "../jobs.ts";

@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { findProblems } from "../../../api/overview/problem.ts";
+import { findProblems } from "../../../problems/problem.ts";
 import { Simulation } from "../../backups/control/test/simulation.ts";
 import { listStandbyChanges } from "../placement.ts";
 

@@ -1,8 +1,8 @@
-import type { Instant } from "../../../base/clock.ts";
-import type { Problem } from "../../../model/api/live.ts";
-import type { View } from "../../../model/cluster/view.ts";
-import { getHostname } from "../../../model/node/description.ts";
-import { getOldCopy, isPermanentOldCopy } from "../../../model/volume/copy-state.ts";
+import type { Instant } from "../../base/clock.ts";
+import type { Problem } from "../../model/api/live.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { getOldCopy, isPermanentOldCopy } from "../../model/volume/copy-state.ts";
 
 export function findRecoveryProblems(view: View, now: Instant): readonly Problem[] {
   return [...findUnconfirmedRestore(view), ...findReturnedManagers(view, now)];

@@ -1,8 +1,8 @@
-import type { Problem } from "../../../model/api/live.ts";
-import { describeKeptAccess, listKeptLabels } from "../../../model/http/kept-access.ts";
-import type { Service } from "../../../model/service/service.ts";
-import { getAutomaticRollback, getUpdateFailure } from "../../../model/service/update-failure.ts";
-import { features } from "../../features/registry.ts";
+import type { Problem } from "../../model/api/live.ts";
+import { describeKeptAccess, listKeptLabels } from "../../model/http/kept-access.ts";
+import type { Service } from "../../model/service/service.ts";
+import { getAutomaticRollback, getUpdateFailure } from "../../model/service/update-failure.ts";
+import { features } from "../features/registry.ts";
 
 /**
  * Reports a rolling update or a rollback that is paused because a task failed. Do not call this for an update that is

@@ -1,8 +1,8 @@
-import type { Instant } from "../../../base/clock.ts";
-import type { Problem } from "../../../model/api/live.ts";
-import { isCanaryPhase, isHeld, type UpdateHold } from "../../../model/release/hold.ts";
-import type { Service } from "../../../model/service/service.ts";
-import { getUpdateFailure } from "../../../model/service/update-failure.ts";
+import type { Instant } from "../../base/clock.ts";
+import type { Problem } from "../../model/api/live.ts";
+import { isCanaryPhase, isHeld, type UpdateHold } from "../../model/release/hold.ts";
+import type { Service } from "../../model/service/service.ts";
+import { getUpdateFailure } from "../../model/service/update-failure.ts";
 
 /**
  * How long a release command or canary task may wait for a node, an image or another service before a problem is

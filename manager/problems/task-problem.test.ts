@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";
 
 /* Uses the real planner to produce the cluster state after task failures. */

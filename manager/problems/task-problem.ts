@@ -1,21 +1,21 @@
-import type { Instant } from "../../../base/clock.ts";
-import { asId } from "../../../base/id.ts";
-import { times } from "../../../base/limit.ts";
-import type { Problem } from "../../../model/api/live.ts";
-import type { View } from "../../../model/cluster/view.ts";
-import { getClosedPorts } from "../../../model/http/route-ports.ts";
-import { getServiceSettings } from "../../../model/labels/settings.ts";
-import { isStopped } from "../../../model/labels/stopped.ts";
-import { getNodeArgument } from "../../../model/node/argument.ts";
-import { getHostname } from "../../../model/node/description.ts";
-import { describeIsolatedService } from "../../../model/node/isolation.ts";
-import type { Node } from "../../../model/node/node.ts";
-import { getServingService, isReplica } from "../../../model/release/hold.ts";
-import { getMode, type Service } from "../../../model/service/service.ts";
-import { isSame } from "../../../model/service/spec-equality.ts";
-import { isUnconfirmed } from "../../../model/task/backends.ts";
-import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
-import { isWithinHostRecovery } from "../../../model/task/host-recovery.ts";
+import type { Instant } from "../../base/clock.ts";
+import { asId } from "../../base/id.ts";
+import { times } from "../../base/limit.ts";
+import type { Problem } from "../../model/api/live.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getClosedPorts } from "../../model/http/route-ports.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { getNodeArgument } from "../../model/node/argument.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { describeIsolatedService } from "../../model/node/isolation.ts";
+import type { Node } from "../../model/node/node.ts";
+import { getServingService, isReplica } from "../../model/release/hold.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
+import { isUnconfirmed } from "../../model/task/backends.ts";
+import { describeClosedPorts } from "../../model/task/closed-ports.ts";
+import { isWithinHostRecovery } from "../../model/task/host-recovery.ts";
 import {
   exitedOnItsOwn,
   hasFailed,
@@ -23,10 +23,10 @@ import {
   isDesiredAlive,
   isTerminal,
   type Task,
-} from "../../../model/task/task.ts";
-import { getSlotVolumes } from "../../volume/slot-data.ts";
-import { countTasks, omitStoppingTasksOnDownNodes } from "../convert/service.ts";
+} from "../../model/task/task.ts";
+import { getSlotVolumes } from "../volume/slot-data.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
+import { countTasks, omitStoppingTasksOnDownNodes } from "./task-counts.ts";
 
 /**
  * How long a task may take to start before it is reported as a problem. A task that has an error is reported

@@ -1,10 +1,10 @@
 import { X509Certificate } from "node:crypto";
-import type { Instant } from "../../../base/clock.ts";
-import type { Problem } from "../../../model/api/live.ts";
-import type { Grant } from "../../../model/cluster/access.ts";
-import { formatClaims } from "../../../model/cluster/oidc.ts";
-import { findUnreviewedCode } from "../../../model/cluster/unreviewed-code.ts";
-import type { View } from "../../../model/cluster/view.ts";
+import type { Instant } from "../../base/clock.ts";
+import type { Problem } from "../../model/api/live.ts";
+import type { Grant } from "../../model/cluster/access.ts";
+import { formatClaims } from "../../model/cluster/oidc.ts";
+import { findUnreviewedCode } from "../../model/cluster/unreviewed-code.ts";
+import type { View } from "../../model/cluster/view.ts";
 
 const dayMs = 24 * 3_600_000;
 const rootExpiryWarningMs = 30 * dayMs;

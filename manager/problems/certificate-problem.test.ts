@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { realRandom } from "../../../base/io/real.ts";
-import { VisibleView } from "../../authz/rbac/visible-view.ts";
-import { createRoot } from "../../ca/io/certificate.ts";
-import { dayMs, getRootValidity } from "../../ca/renewal.ts";
-import { FakeManager, sample } from "../test/fake-manager.ts";
+import { realRandom } from "../../base/io/real.ts";
+import { FakeManager, sample } from "../api/test/fake-manager.ts";
+import { VisibleView } from "../authz/rbac/visible-view.ts";
+import { createRoot } from "../ca/io/certificate.ts";
+import { dayMs, getRootValidity } from "../ca/renewal.ts";
 import { findProblems } from "./problem.ts";
 
 test("reports a problem when the root CA certificate expires within a month", () => {

@@ -1,9 +1,9 @@
-import type { Problem } from "../../../model/api/live.ts";
-import type { View } from "../../../model/cluster/view.ts";
-import { findLastRun, type JobRuns } from "../../../model/service/job-run.ts";
-import type { Service } from "../../../model/service/service.ts";
-import { findRunFailure, listUnfinishedTasks } from "../../../model/task/job-failure.ts";
-import type { Task } from "../../../model/task/task.ts";
+import type { Problem } from "../../model/api/live.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { findLastRun, type JobRuns } from "../../model/service/job-run.ts";
+import type { Service } from "../../model/service/service.ts";
+import { findRunFailure, listUnfinishedTasks } from "../../model/task/job-failure.ts";
+import type { Task } from "../../model/task/task.ts";
 import { findLastFailedTask, suggestAction } from "./task-action.ts";
 
 type Finding = Omit<Problem, "id" | "about" | "level">;

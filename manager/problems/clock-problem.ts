@@ -1,7 +1,7 @@
-import { formatAge } from "../../../base/duration.ts";
-import type { Problem } from "../../../model/api/live.ts";
-import { getHostname } from "../../../model/node/description.ts";
-import type { Node } from "../../../model/node/node.ts";
+import { formatAge } from "../../base/duration.ts";
+import type { Problem } from "../../model/api/live.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
 
 /** Keeps a difference of exactly three hours from being rounded down to two. */
 const readingErrorMs = 2_000;

@@ -1,9 +1,9 @@
-import type { ProblemAction } from "../../../model/api/live.ts";
-import type { View } from "../../../model/cluster/view.ts";
-import type { Node } from "../../../model/node/node.ts";
-import { isOutOfMemoryError } from "../../../model/task/out-of-memory.ts";
-import type { Task } from "../../../model/task/task.ts";
-import { hasFailed } from "../../../model/task/task.ts";
+import type { ProblemAction } from "../../model/api/live.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { Node } from "../../model/node/node.ts";
+import { isOutOfMemoryError } from "../../model/task/out-of-memory.ts";
+import type { Task } from "../../model/task/task.ts";
+import { hasFailed } from "../../model/task/task.ts";
 
 /** Returns the newest failed task. Returns undefined if that task never had a container, because it then has no log. */
 export function findLastFailedTask(tasks: readonly Task[]): Task | undefined {

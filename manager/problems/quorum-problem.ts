@@ -1,11 +1,11 @@
-import type { Instant } from "../../../base/clock.ts";
-import type { Problem } from "../../../model/api/live.ts";
-import { getNodeArgument } from "../../../model/node/argument.ts";
-import { formatHostnames, getHostname } from "../../../model/node/description.ts";
-import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
-import { isVoter } from "../../../model/node/voter.ts";
-import { checkTwoManagers, chooseNodeArgument, type TwoManagersAdvice } from "../../../model/shared/node-advice.ts";
-import { declinesVote } from "../../../model/shared/voter-label.ts";
+import type { Instant } from "../../base/clock.ts";
+import type { Problem } from "../../model/api/live.ts";
+import { getNodeArgument } from "../../model/node/argument.ts";
+import { formatHostnames, getHostname } from "../../model/node/description.ts";
+import { isDownOrLocked, type Node } from "../../model/node/node.ts";
+import { isVoter } from "../../model/node/voter.ts";
+import { checkTwoManagers, chooseNodeArgument, type TwoManagersAdvice } from "../../model/shared/node-advice.ts";
+import { declinesVote } from "../../model/shared/voter-label.ts";
 
 const about = { kind: "swarm", id: "", name: "managers" } as const;
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
-import { ScenarioRunner } from "../../plan/scenario/runner.ts";
-import { FakeManager, sample } from "../test/fake-manager.ts";
+import { asId } from "../../base/id.ts";
+import { FakeManager, sample } from "../api/test/fake-manager.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";
 
 const now = sample.at + 120_000;

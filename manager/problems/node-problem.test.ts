@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
-import { startTimeout } from "../../../model/task/start-failure.ts";
-import { ScenarioRunner } from "../../plan/scenario/runner.ts";
-import { sample } from "../test/fake-manager.ts";
+import { assertPresent } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import { startTimeout } from "../../model/task/start-failure.ts";
+import { sample } from "../api/test/fake-manager.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { findConditionProblems } from "./node-problem.ts";
 
 test.each([

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { assertPresent } from "../../../base/assert.ts";
-import { listRevisions } from "../../../model/service/revision.ts";
-import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { assertPresent } from "../../base/assert.ts";
+import { listRevisions } from "../../model/service/revision.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";
 
 let script: ScenarioRunner;

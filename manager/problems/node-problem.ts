@@ -1,16 +1,11 @@
-import type { Problem } from "../../../model/api/live.ts";
-import {
-  type ConditionKind,
-  conditionRules,
-  getConditions,
-  type NodeCondition,
-} from "../../../model/node/condition.ts";
-import { formatCondition } from "../../../model/node/condition-message.ts";
-import { getHostname } from "../../../model/node/description.ts";
-import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
-import { findNodesByHostname } from "../../../model/node/rejoin.ts";
-import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
-import { startTimeout } from "../../../model/task/start-failure.ts";
+import type { Problem } from "../../model/api/live.ts";
+import { type ConditionKind, conditionRules, getConditions, type NodeCondition } from "../../model/node/condition.ts";
+import { formatCondition } from "../../model/node/condition-message.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { isDownOrLocked, type Node } from "../../model/node/node.ts";
+import { findNodesByHostname } from "../../model/node/rejoin.ts";
+import { getDisabledControllers } from "../../model/service/unsupported-limits.ts";
+import { startTimeout } from "../../model/task/start-failure.ts";
 
 interface ConditionAdvice {
   readonly title: (name: string, condition: NodeCondition) => string;

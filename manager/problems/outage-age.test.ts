@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { assertPresent } from "../../../base/assert.ts";
-import { ScenarioRunner } from "../../plan/scenario/runner.ts";
-import { convertRuns } from "../convert/runs.ts";
+import { assertPresent } from "../../base/assert.ts";
+import { convertRuns } from "../api/convert/runs.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";
 
 function createCluster(...lines: readonly string[]) {

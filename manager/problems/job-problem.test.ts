@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";
 
 test("reports an unschedulable or failed job as a problem", () => {

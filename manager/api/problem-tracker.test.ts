@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
-import { apply, createState } from "../../store/state.ts";
-import { sample } from "../test/fake-manager.ts";
-import { findProblems } from "./problem.ts";
+import { asId } from "../../base/id.ts";
+import { findProblems } from "../problems/problem.ts";
+import { apply, createState } from "../store/state.ts";
 import { ProblemTracker } from "./problem-tracker.ts";
+import { sample } from "./test/fake-manager.ts";
 
 const service = (id, replicas = 1) =>
   sample.service(id, sample.spec(id, { Mode: { Replicated: { Replicas: replicas } } }));

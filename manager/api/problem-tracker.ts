@@ -1,10 +1,10 @@
-import type { Instant } from "../../../base/clock.ts";
-import type { ServiceId } from "../../../base/id.ts";
-import type { Problem } from "../../../model/api/live.ts";
-import type { View } from "../../../model/cluster/view.ts";
-import { features } from "../../features/registry.ts";
-import type { CommittedChange } from "../backend.ts";
-import { findNodeProblems, findServiceProblems, sortBySeverity } from "./problem.ts";
+import type { Instant } from "../../base/clock.ts";
+import type { ServiceId } from "../../base/id.ts";
+import type { Problem } from "../../model/api/live.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { features } from "../features/registry.ts";
+import { findNodeProblems, findServiceProblems, sortBySeverity } from "../problems/problem.ts";
+import type { CommittedChange } from "./backend.ts";
 
 /** All rows are re-evaluated at this interval, because some problems arise from the passage of time alone. */
 const fullScanIntervalMs = 10_000;
