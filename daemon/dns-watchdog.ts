@@ -6,7 +6,7 @@ import { waitCoalesced } from "../base/io/coalesced-wait.ts";
 import type { Logger } from "../node/log.ts";
 import type { Settings } from "./flags.ts";
 
-/** Set for a standby resolver that the watchdog has started. A flag would fail after a downgrade. */
+/** Set for a fallback resolver that the watchdog has started. A flag would fail after a downgrade. */
 export const watchdogVariable = "SKEIN_WATCHDOG_STATE_DIR";
 /** Also set if skeind hangs. The resolver then runs until its standard input ends. */
 export const hangVariable = "SKEIN_WATCHDOG_HANG";
@@ -31,7 +31,7 @@ done
 sleep 2; [ -d "$${watchdogVariable}" ] && serve`;
 
 /**
- * Starts a shell that runs the standby DNS resolver when this process exits or hangs. A waiting shell needs almost no
+ * Starts a shell that runs the fallback DNS resolver when this process exits or hangs. A waiting shell needs almost no
  * memory, and works with any init system. Call this before any kernel socket is opened, because the shell could inherit it.
  */
 export function startDnsWatchdog(entryPoint: string, { stateDir, pluginDir }: Settings, log: Logger): void {

@@ -50,8 +50,8 @@ async function main(): Promise<void> {
   process.on("unhandledRejection", onFatalError);
   configureGarbageCollector();
   if (parsedFlags.kind === "standby-dns") {
-    const { serveStandbyDns } = await import("./standby-dns.ts");
-    await serveStandbyDns(settings, log);
+    const { serveFallbackDns } = await import("./fallback-dns.ts");
+    await serveFallbackDns(settings, log);
     return;
   }
   if (entryPoint.endsWith(".cjs")) pinProgramFiles(root);

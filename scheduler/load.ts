@@ -47,7 +47,7 @@ export class Load {
   }
 
   /** Counts a demand for which the node has no task yet. */
-  hold(demand: Demand, by: 1 | -1): void {
+  reserve(demand: Demand, by: 1 | -1): void {
     this.#reserve(demand, by);
     for (const port of demand.hostPorts) addToCount(this.ports, port, by);
   }

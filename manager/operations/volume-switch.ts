@@ -7,7 +7,7 @@ import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { getHostname, getNodeName } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
-import type { SlotHold } from "../../model/service/hold.ts";
+import type { SlotLock } from "../../model/service/slot-lock.ts";
 import { mayBeMounted } from "../../model/volume/copy-state.ts";
 import { getDecisionTime } from "../../model/volume/mark.ts";
 import { type DataSwitch, findSwitch, isFailoverInPlace, type MoveSwitch } from "../../model/volume/switch.ts";
@@ -19,7 +19,7 @@ import { applyCopyEvent } from "../volume/transitions.ts";
 import { abandonTasks } from "./recovery.ts";
 import { findTasksUsingVolumes, isNodeLost, listTasks } from "./replica.ts";
 import { redirectSharingReplicas, setVolumeNode } from "./shared-copies.ts";
-import { holdSlot, releaseSlots } from "./slot-hold.ts";
+import { lockSlot, releaseSlots } from "./slot-lock.ts";
 
 /* Begins, commits and undoes the switches of all sources. See docs/internals/volumes.md. */
 
@@ -50,13 +50,13 @@ export function updateSwitch(draft: Draft, next: DataSwitch): void {
 }
 
 /** Stops the replica and its sidecars until the switch is committed or undone. */
-export function stopForSwitch(draft: Draft, current: DataSwitch, hold: Pick<SlotHold, "reason" | "until">): void {
+export function stopForSwitch(draft: Draft, current: DataSwitch, hold: Pick<SlotLock, "reason" | "until">): void {
   const { id: owner, serviceId, slot, from, volumes } = current;
   const service = requireRow(draft, "service", serviceId);
-  holdSlot(draft, serviceId, { owner, slot, ...hold });
+  lockSlot(draft, serviceId, { owner, slot, ...hold });
   const reason = `a switch of the data of service ${service.spec.Name}`;
   for (const task of isNodeLost(draft, from) ? [] : listSidecarTasks(draft, service, from, volumes))
-    holdSlot(draft, task.serviceId, { owner, slot: task.slot, reason });
+    lockSlot(draft, task.serviceId, { owner, slot: task.slot, reason });
   updateSwitch(draft, { ...current, phase: "switching" });
 }
 

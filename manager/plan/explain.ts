@@ -17,9 +17,9 @@ import { staysDuringDrain } from "../volume/move-checks.ts";
 import { overlapsOnMove } from "../volume/single-writer.ts";
 import { findSchemaViolation } from "./fault/node-schema.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
-import type { CapacityHold } from "./index/held-capacity.ts";
+import type { CapacityReservation } from "./index/reserved-capacity.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
-import { listFailoverHolds } from "./place/failover-capacity.ts";
+import { listFailoverReservations } from "./place/failover-capacity.ts";
 import {
   describeVolumeNode,
   getSlotsAwaitingVolumeNode,
@@ -65,11 +65,11 @@ export function explainService(
 export function createPlacementCheck(
   view: View,
   service: Service,
-  holds: readonly CapacityHold[] = [],
+  holds: readonly CapacityReservation[] = [],
   tolerance: Tolerance = "none",
 ): (node: Node) => readonly string[] {
   const { requirements, clusterIndex } = getNextTaskRequirements(view, getServingService(service), tolerance);
-  clusterIndex.heldCapacity.set(holds);
+  clusterIndex.reservedCapacity.set(holds);
   return (node) => getRejectionReasons(requirements, clusterIndex.fleet.get(node.id) ?? new Host(node));
 }
 
@@ -115,8 +115,8 @@ function createNodeEvaluator(
   const unlocatedVolumeReasons = ignoresVolumes ? [] : getVolumeWaitReasons(service, view);
   const pinned = ignoresVolumes ? undefined : findPinnedReplica(view, service);
   const withdrawals = ignoresVolumes ? [] : waiting.filter(isWithdrawn).map(({ withdrawal }) => withdrawal);
-  const holds = isGlobal || waiting.some(({ nodeId }) => nodeId !== undefined) ? [] : listFailoverHolds(view);
-  clusterIndex.heldCapacity.set(holds.filter(({ serviceId }) => serviceId !== service.id));
+  const holds = isGlobal || waiting.some(({ nodeId }) => nodeId !== undefined) ? [] : listFailoverReservations(view);
+  clusterIndex.reservedCapacity.set(holds.filter(({ serviceId }) => serviceId !== service.id));
   const isPreassigned = isGlobal || (!ignoresVolumes && waiting.some(({ nodeId }) => nodeId !== undefined));
   const tolerance = isPreassigned ? "all" : findTolerance(strict, clusterIndex.fleet, waiting);
   const requirements: Requirements = { ...strict, tolerance };
@@ -127,7 +127,7 @@ function createNodeEvaluator(
     const rejections = getRejectionReasons(requirements, host);
     const isHeld =
       rejections.length > 0 &&
-      clusterIndex.heldCapacity.ignore(() => getRejectionReasons(requirements, host)).length === 0;
+      clusterIndex.reservedCapacity.ignore(() => getRejectionReasons(requirements, host)).length === 0;
     const reasons = [
       ...rejections,
       ...(isHeld ? ["capacity is reserved for the failover of a service whose node is down"] : []),

@@ -30,12 +30,12 @@ import { mergeResults, noActions, type ReconcileResult, setDesiredStates } from 
 import { reconcileAttachment } from "./reconcile/attachment.ts";
 import { createDisruptionBudget } from "./reconcile/disruption-budget.ts";
 import { reconcileGlobal } from "./reconcile/global.ts";
-import { expireHolds, getNextHoldExpiry } from "./reconcile/hold.ts";
 import { reconcileGlobalJob, reconcileReplicatedJob } from "./reconcile/job.ts";
 import type { ReconcileContext } from "./reconcile/loss.ts";
 import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileSchedule } from "./reconcile/scheduled-job.ts";
+import { expireSlotLocks, getNextLockExpiry } from "./reconcile/slot-lock.ts";
 import { reconcileStoppedService } from "./reconcile/stop.ts";
 import { reconcileWithdrawals } from "./reconcile/withdrawal.ts";
 import { reconcileHeldUpdate } from "./release/held-update.ts";
@@ -190,7 +190,7 @@ function* reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Pau
     const row = draft.service(id);
     if (row === undefined) return { wakeAt: never, isSeen: true, rest: [] };
     const service = getRequestedService(
-      row.removedAt === undefined ? allocateEndpoint(draft, expireHolds(draft, row, cycle.now)) : row,
+      row.removedAt === undefined ? allocateEndpoint(draft, expireSlotLocks(draft, row, cycle.now)) : row,
     );
     const dirty = getDirtySlots(draft, cycle.clusterIndex, service);
     if (pass === 0) cycle.budget.spendVisits(dirty.tasks.length);
@@ -218,7 +218,7 @@ function* reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Pau
     if (moves.actions.length > 0) continue;
     cycle.clusterIndex.unconvergedCycles.delete(id);
     return {
-      wakeAt: Math.min(update.wakeAt, result.wakeAt, moves.wakeAt, getNextHoldExpiry(service)),
+      wakeAt: Math.min(update.wakeAt, result.wakeAt, moves.wakeAt, getNextLockExpiry(service)),
       isSeen: true,
       rest: disruptionBudget.blockedSlots,
     };

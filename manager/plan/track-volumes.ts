@@ -4,8 +4,8 @@ import type { Change } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import type { Node } from "../../model/node/node.ts";
 import { listActiveSpecs } from "../../model/release/hold.ts";
-import { listReleasedServices } from "../../model/service/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { listReleasedServices } from "../../model/service/slot-lock.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../model/task/task.ts";
 import {

@@ -61,7 +61,7 @@ export function storeEncryption(draft: Draft, { phase, waitingNodes }: Progress,
   const [covers, port, generation] = [
     getCoverage(draft, cluster, phase),
     getEncryptionPort(cluster),
-    getGeneration(cluster.spec),
+    getKeyRotationCount(cluster.spec),
   ];
   if (before === undefined && covers === "nothing" && !(encryptionLabels.everything in cluster.spec.Labels)) return;
   // Two random IDs together contain more than 256 bits from the system's secure random generator.
@@ -98,7 +98,7 @@ export function getEncryptionPort({ spec, dataPathPort }: Cluster): number {
   throw invalid(`Labels.${encryptionLabels.port}: "${value}" is not ${expected}`);
 }
 
-function getGeneration({ Labels }: SwarmSpec): number {
+function getKeyRotationCount({ Labels }: SwarmSpec): number {
   const { [encryptionLabels.generation]: value = "0" } = Labels;
   if (/^\d{1,9}$/.test(value)) return Number(value);
   throw invalid(`Labels.${encryptionLabels.generation}: "${value}" is not a whole number of up to nine digits`);

@@ -43,7 +43,7 @@ import {
 } from "./hints.ts";
 import { listUnsearchedPaths } from "./path-search.ts";
 import { explainRestoredReplica, formatLostDataHint } from "./recovery.ts";
-import { holdsReplica } from "./replicas.ts";
+import { locksReplica } from "./replicas.ts";
 import { listVolumeGroupNodes } from "./volume-groups.ts";
 
 /** The location at which a slot's next task must run because of its volumes. */
@@ -142,7 +142,7 @@ export class VolumeLocator {
     const own = copies.filter(({ nodeId }) => nodeId === lastNodeId);
     if (copies.length === 0) return mount.kind === "host-path";
     return (own.length > 0 ? own : copies).some(({ name, nodeId }) =>
-      holdsReplica(this.#view, this.#service, { ...mount, name }, nodeId),
+      locksReplica(this.#view, this.#service, { ...mount, name }, nodeId),
     );
   }
 

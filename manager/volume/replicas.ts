@@ -35,7 +35,7 @@ function isNetworkPath(view: View, { kind, name }: DataMount, nodeId: NodeId): b
  * Whether the mount's copy on that node ties the replica to the node. Many images declare a volume that they never
  * use, so an anonymous volume needs files. A running database may write its first file only when it stops.
  */
-export function holdsReplica(view: View, service: ConfiguredService, mount: DataMount, nodeId: NodeId): boolean {
+export function locksReplica(view: View, service: ConfiguredService, mount: DataMount, nodeId: NodeId): boolean {
   if (mount.kind !== "anonymous") return !isNetworkPath(view, mount, nodeId);
   const copy = view.volume(volumeId(nodeId, mount.name));
   if (copy === undefined || !attractsTasks(copy)) return false;
@@ -48,7 +48,7 @@ export function holdsReplica(view: View, service: ConfiguredService, mount: Data
 export function listHoldingMounts(view: View, row: Service, slot: number, nodeId: NodeId): readonly DataMount[] {
   if (!followsVolumes(row)) return [];
   const service = getServingService(row);
-  return listDataMounts(view, service, slot, nodeId).filter((mount) => holdsReplica(view, service, mount, nodeId));
+  return listDataMounts(view, service, slot, nodeId).filter((mount) => locksReplica(view, service, mount, nodeId));
 }
 
 /** Whether data of any kind holds a replica of the service on its node. */
@@ -64,7 +64,7 @@ export function pinsReplicas(view: View, service: Service): boolean {
 export function hasAnonymousData(view: View, row: Service): boolean {
   const service = getServingService(row);
   return [...view.replicasOf(service.id)].some(({ mounts, nodeId }) =>
-    mounts.some((mount) => mount.kind === "anonymous" && holdsReplica(view, service, mount, nodeId)),
+    mounts.some((mount) => mount.kind === "anonymous" && locksReplica(view, service, mount, nodeId)),
   );
 }
 

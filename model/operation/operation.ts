@@ -5,8 +5,8 @@ import { stackLabel } from "../labels/affinity.ts";
 import { getHostname } from "../node/description.ts";
 import { getRequestedService, isCanaryPhase } from "../release/hold.ts";
 import { releaseLabels } from "../release/release-command.ts";
-import { findSlotHold } from "../service/hold.ts";
 import type { Service } from "../service/service.ts";
+import { findSlotLock } from "../service/slot-lock.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { isSwitching } from "../stack/compose-takeover.ts";
 import { findUnfinishedRevision } from "../stack/stack.ts";
@@ -92,7 +92,7 @@ export function listOperations(view: OperationView, service: Service): readonly 
   const switches = view.switches().filter(({ serviceId }) => serviceId === service.id);
   const dataOperations = [...switches.flatMap((each) => fromSwitch(view, service, each)), ...runs.map(fromRun)].map(
     (operation) =>
-      findSlotHold(service, operation.slot)?.owner === operation.id
+      findSlotLock(service, operation.slot)?.owner === operation.id
         ? { ...operation, stopsReplica: true as const }
         : operation,
   );

@@ -99,7 +99,7 @@ export function parseCaptureId(json: unknown): string {
 
 export const installReportSchema = objectSchema(
   {
-    /** The capture time of the installed generation. */
+    /** The capture time of the installed buffer. */
     capturedAt: count,
     /** The volumes that now hold the node's old copies, including those that an interrupted attempt has renamed. */
     keptVolumes: list(text),

@@ -8,10 +8,10 @@ import type { VolumeMove } from "../volume/move.ts";
 import type { Failover } from "../volume/standby.ts";
 import type { ComposeOrigin } from "./compose-origin.ts";
 import type { FollowState } from "./follow.ts";
-import type { SlotHold } from "./hold.ts";
 import type { JobRuns } from "./job-run.ts";
 import type { RebalanceStatus } from "./rebalance.ts";
 import type { Revision } from "./revision.ts";
+import type { SlotLock } from "./slot-lock.ts";
 import type { PortConfig, ServiceMode, ServiceSpec } from "./spec.ts";
 import type { AutomaticRollback, UpdateFailure } from "./update-failure.ts";
 
@@ -71,7 +71,7 @@ export interface Service {
   readonly move?: VolumeMove;
   readonly failover?: Failover;
   /** The replicas that are kept stopped while their volumes are copied or replaced. */
-  readonly holds?: readonly SlotHold[];
+  readonly holds?: readonly SlotLock[];
   /** Registry credentials as the client sent them (X-Registry-Auth, base64url); never shown to clients. */
   readonly registryAuth?: string;
   /** The credentials of previousSpec, for `registryAuthFrom=previous-spec`. */

@@ -77,7 +77,7 @@ export interface Task {
   /** The slot's anonymous volumes. The task inherits them, and its node adds the volumes that it creates. */
   readonly anonymousVolumes?: readonly DataMount[];
   /**
-   * Set on a replica's newest task if the replica was stopped for a volume move or a backup run (see `SlotHold`). A new
+   * Set on a replica's newest task if the replica was stopped for a volume move or a backup run (see `SlotLock`). A new
    * task is created once the move or backup run no longer needs the replica to be stopped.
    */
   readonly wasHeld?: boolean;

@@ -16,7 +16,7 @@ import type { HistoryRequest } from "./restore-point.ts";
 /*
  * The leader refreshes a standby copy with the operations stage, open, capture, send and publish, in that order. They
  * travel like the operations of a move (see move-protocol.ts). The source copies the volumes into a local snapshot. The
- * target has two generations: it receives the snapshot into the spare generation, and then makes that the current one.
+ * target has two buffers: it receives the snapshot into the spare buffer, and then makes that the current one.
  */
 export const standbyOperationChannel = "standby";
 /** The source node opens this channel to the target node, and sends a `StandbyDataRequest`. */
@@ -65,7 +65,7 @@ export type StandbyStep =
       readonly isLive?: boolean;
       readonly watchedPaths?: readonly [];
     }
-  /** Source: stores the counts, and sends the snapshot. `baseId` is the capture in the spare generation, or empty. */
+  /** Source: stores the counts, and sends the snapshot. `baseId` is the capture in the spare buffer, or empty. */
   | {
       readonly kind: "send";
       readonly to: NodeId;
@@ -73,7 +73,7 @@ export type StandbyStep =
       readonly baseId: string;
       readonly refreshCounts?: readonly RefreshCount[];
     }
-  /** Target: advances the time of the current generation if it has this capture. Responds with whether it has. */
+  /** Target: advances the time of the current buffer if it has this capture. Responds with whether it has. */
   | { readonly kind: "confirm"; readonly captureId: string; readonly capturedAt: Instant }
   /** Target: accepts data for this capture. Responds with the `baseId`. A first copy starts from the standby `seedId`. */
   | {
@@ -81,11 +81,11 @@ export type StandbyStep =
       readonly captureId: string;
       readonly source: StageReport;
       readonly seedId?: string;
-      /** Set if the leader accepts a copy without any files. It never replaces a generation that has files. */
+      /** Set if the leader accepts a copy without any files. It never replaces a buffer that has files. */
       readonly mayBeEmpty?: boolean;
     }
   /**
-   * Target: makes the received generation the current generation, unless a volume in `protectedNames` is empty. Responds
+   * Target: makes the received buffer the current buffer, unless a volume in `protectedNames` is empty. Responds
    * with a `PublishReport`.
    */
   | {
@@ -97,19 +97,19 @@ export type StandbyStep =
       readonly refreshCounts?: readonly RefreshCount[];
     }
   | { readonly kind: "pull"; readonly task: TaskItem }
-  /** Target: turns the current generation into the service's volumes. Responds with an `InstallReport`. */
+  /** Target: turns the current buffer into the service's volumes. Responds with an `InstallReport`. */
   | ({ readonly kind: "install"; readonly isInPlace?: boolean } & ExistingVolumes)
   /** Target: undoes `install`. Responds with whether the node has a complete copy again. */
   | { readonly kind: "revert"; readonly isInPlace?: boolean }
-  /** Deletes the snapshot on the source, or the generations on the target. With `history`, these become a restore point. */
+  /** Deletes the snapshot on the source, or the buffers on the target. With `history`, these become a restore point. */
   | { readonly kind: "remove"; readonly history?: HistoryRequest };
 
 export interface PublishHistory extends HistoryRequest {
   /** See `CaptureReport`. */
   readonly writers?: string;
-  /** Set if a refresh has found a volume empty since the current generation was published. */
+  /** Set if a refresh has found a volume empty since the current buffer was published. */
   readonly wasEmpty?: boolean;
-  /** If set, the node does not replace a generation with deleted data unless it has stored a restore point. */
+  /** If set, the node does not replace a buffer with deleted data unless it has stored a restore point. */
   readonly mayRefuse?: boolean;
 }
 

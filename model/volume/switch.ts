@@ -8,7 +8,7 @@ import type { Failover } from "./standby.ts";
 export type DataSwitch = MoveSwitch | FailoverSwitch | RestoreSwitch;
 
 interface SwitchOf<Source, Phase> {
-  /** The ID of the move, the standby or the backup run. It owns the slot holds and the reserved volume names. */
+  /** The ID of the move, the standby or the backup run. It owns the slot locks and the reserved volume names. */
   readonly id: string;
   readonly source: Source;
   readonly phase: Phase;

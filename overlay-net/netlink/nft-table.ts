@@ -21,18 +21,18 @@ export function parseTableName(body: Uint8Array): string {
   return `${families[body[0] ?? 0] ?? "unknown"} ${decodeString(parseAttributes(body, 4).get(1))}`;
 }
 
-const generationMessageType = 0xa10;
+const getGenMessageType = 0xa10;
 const idAttribute = 1;
 
 /**
  * Builds the request for the ruleset's generation number. The kernel increments this number on each nft or iptables-nft
  * transaction.
  */
-export function buildGenerationRequest(sequence: number): Uint8Array {
-  return encodeMessage({ type: generationMessageType, flags: 1, sequence }, new Uint8Array(4), []);
+export function buildRulesetVersionRequest(sequence: number): Uint8Array {
+  return encodeMessage({ type: getGenMessageType, flags: 1, sequence }, new Uint8Array(4), []);
 }
 
-export function parseGeneration(body: Uint8Array): number {
+export function parseRulesetVersion(body: Uint8Array): number {
   const id = parseAttributes(body, 4).get(idAttribute);
   return id?.length === 4 ? toDataView(id).getUint32(0) : 0;
 }

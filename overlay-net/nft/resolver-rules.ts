@@ -52,22 +52,22 @@ export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: De
 }
 
 /**
- * The ports for the standby resolver. Several ports are needed because two standby resolvers run at once if a rollback
+ * The ports for the fallback resolver. Several ports are needed because two fallback resolvers run at once if a rollback
  * quickly follows an upgrade.
  */
-export const standbyPorts = [61_553, 61_653, 61_753, 61_853] as const;
-/** The port of the standby resolver that starts when skeind exits or hangs. */
+export const fallbackPorts = [61_553, 61_653, 61_753, 61_853] as const;
+/** The port of the fallback resolver that starts when skeind exits or hangs. */
 export const watchdogPort = 61_953;
 
-export function getStandbyTable(port: number): Script {
+export function getFallbackTable(port: number): Script {
   return script`ip skein-standby-${token.port(port)}`;
 }
 
 /**
- * The chains that redirect the UDP queries of `clients` to the standby resolver. They run just before `dns_in`. TCP is
+ * The chains that redirect the UDP queries of `clients` to the fallback resolver. They run just before `dns_in`. TCP is
  * not redirected, because changing the port would break open connections.
  */
-export function buildStandbyRules(address: string, listenPort: number, clients: readonly string[]): readonly Script[] {
+export function buildFallbackRules(address: string, listenPort: number, clients: readonly string[]): readonly Script[] {
   const [gateway, port] = [token.address(address), token.port(listenPort)];
   const sources = joinScripts([...new Set(clients)].map(token.address), ", ");
   const resolverTrafficMatch = script`iifgroup ${token.number(gatewayInterfaceGroup)} ip saddr { ${sources} } ip daddr ${gateway}`;

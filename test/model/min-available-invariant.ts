@@ -4,8 +4,8 @@ import { getMinAvailable } from "../../model/labels/min-available.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { isImmediateDrain } from "../../model/node/node.ts";
 import { isReplica } from "../../model/release/hold.ts";
-import { findSlotHold } from "../../model/service/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { findSlotLock } from "../../model/service/slot-lock.ts";
 import { isAvailable, isTerminal, type Task } from "../../model/task/task.ts";
 import { assertInvariant } from "./invariant.ts";
 
@@ -39,7 +39,7 @@ export function isStoppedOnPurpose(state: State, service: Service, task: Task): 
   if (node === undefined || node.status.state === "down" || isImmediateDrain(node)) return false;
   if (service.removedAt !== undefined || isStopped(service.spec)) return false;
   // A restore replaces the data that the task is using, so the user has asked for it to stop.
-  const run = state.get("backupRun", findSlotHold(service, task.slot)?.owner ?? "");
+  const run = state.get("backupRun", findSlotLock(service, task.slot)?.owner ?? "");
   if (!isReplica(task) || (run !== undefined && isRestoreOrRecovery(run))) return false;
   return task.desiredState === "shutdown" && !isTerminal(task);
 }

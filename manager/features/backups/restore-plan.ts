@@ -32,7 +32,7 @@ import { isAwaitingFirstReplicas } from "../../operations/slots.ts";
 import { getAvailability } from "../../volume/copies.ts";
 import { describeMovedCopy, explainOutdatedCopies, formatSlotFlag, formatUseSpareCopy } from "../../volume/hints.ts";
 import { findReplacements, findReplicaCopies } from "../../volume/replica-copies.ts";
-import { holdsReplica, listDataMounts } from "../../volume/replicas.ts";
+import { listDataMounts, locksReplica } from "../../volume/replicas.ts";
 import { isSidecar, listWritableSources } from "../../volume/sidecars.ts";
 import { findLastNode, listSlots, locateReplica } from "../../volume/slot-data.ts";
 
@@ -136,7 +136,7 @@ export function planRestoreJob(
 function isUnused(view: View, { service, slot, nodeId }: RestoreInput, { name }: ReplicaVolume): boolean {
   const lastNodeId = findLastNode(view, { service, slot }) ?? nodeId;
   return listDataMounts(view, service, slot, lastNodeId).some(
-    (mount) => mount.name === name && !holdsReplica(view, service, mount, lastNodeId),
+    (mount) => mount.name === name && !locksReplica(view, service, mount, lastNodeId),
   );
 }
 

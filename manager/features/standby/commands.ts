@@ -148,7 +148,7 @@ function noteStandby(
   }
   applyStandbyEvent(draft, standby, event, context.now);
   if (event.kind === "keep-deleted" && standby.retiredAt === undefined) {
-    // The successor stays on the same node, where it can start from the kept copy's spare generation.
+    // The successor stays on the same node, where it can start from the kept copy's spare buffer.
     const { serviceId, stack, slot, volumes, from, to } = standby;
     const replica = { serviceId, ...(stack !== undefined && { stack }), slot, volumes, from, ...(to && { to }) };
     createStandby(draft, { ...replica, wantedSince: context.now }, context);

@@ -97,7 +97,7 @@ export function getPauseDebtMs(previous: Standby, { attemptedAt, pausedMs }: Ref
   return Math.max(0, (previous.pauseDebtMs ?? 0) - Math.floor(elapsedMs / intervalPerPause)) + pausedMs;
 }
 
-/** One slow refresh does not count, and neither do the first two, each of which fills a generation. */
+/** One slow refresh does not count, and neither do the first two, each of which fills a buffer. */
 export function getUsualDurationMs({ durationsMs = [] }: Standby): number {
   return durationsMs.length < 3 ? 0 : Math.min(...durationsMs.slice(-2));
 }

@@ -14,7 +14,7 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { mayHoldLocalData, servesTasks } from "../../../model/volume/copy-state.ts";
 import { listSpecMounts } from "../../../model/volume/data-mount.ts";
-import { holdsReplica } from "../../volume/replicas.ts";
+import { locksReplica } from "../../volume/replicas.ts";
 
 /* Compares the state that a manager kept before an upgrade with the current state. */
 
@@ -173,7 +173,7 @@ function listAnonymousVolumeObstacles({ id, spec: earlier }: Service, kept: View
     const tasks = [...kept.tasksOfService(id)].filter((task) => task.slot === slot && isReplica(task));
     if (tasks.some((task) => isRunning(current.task(task.id))) || !tasks.some(isRunning)) return [];
     const lost = [...mounts, ...released]
-      .filter((mount) => mount.kind === "anonymous" && holdsReplica(current, service, mount, nodeId))
+      .filter((mount) => mount.kind === "anonymous" && locksReplica(current, service, mount, nodeId))
       .map((mount) => ({ ...mount, path: mount.target }));
     const [label, host] = [formatVolumeIgnoreLabel(lost, service.spec), getHostname(current.node(nodeId) ?? {})];
     return omitIgnoredData(lost, service.spec).map((mount) => {

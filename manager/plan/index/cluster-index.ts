@@ -13,10 +13,10 @@ import { getNetworks } from "../../store/index.ts";
 import { PlanErrors } from "../fault/plan-errors.ts";
 import { AffinityIndex } from "./affinity-index.ts";
 import type { AffinityLookup } from "./affinity-rules.ts";
-import { HeldCapacity } from "./held-capacity.ts";
 import { MeshAddresses } from "./mesh-addresses.ts";
 import { MissingVirtualIps } from "./missing-virtual-ips.ts";
 import { PendingQueue } from "./queue.ts";
+import { ReservedCapacity } from "./reserved-capacity.ts";
 import { SlotIndex } from "./slot-index.ts";
 import { SuccessorIndex } from "./successor-index.ts";
 
@@ -31,7 +31,7 @@ interface ClusterIndexOptions {
  */
 export class ClusterIndex {
   readonly fleet = new Fleet();
-  readonly heldCapacity = new HeldCapacity(this.fleet, (host) => this.#markHostChanged(host));
+  readonly reservedCapacity = new ReservedCapacity(this.fleet, (host) => this.#markHostChanged(host));
   readonly queue = new PendingQueue();
   readonly affinities = new AffinityIndex();
   /** For each overcommitted node, the number of tasks that no longer fit on it (marked `crowded`). */

@@ -7,28 +7,28 @@ import { isAssigned, isLive } from "../../../model/task/task.ts";
 import { findService, listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
 import { findSwitch } from "../../../model/volume/switch.ts";
 import { getDemand } from "../../../scheduler/load.ts";
-import type { CapacityHold } from "../index/held-capacity.ts";
+import type { CapacityReservation } from "../index/reserved-capacity.ts";
 
 /**
- * Returns the resources and host ports that replicas need on the nodes with their standby copies. They are held from the
+ * Returns the resources and host ports that replicas need on the nodes with their standby copies. They are reserved from the
  * loss of the replica's node until its task is assigned, because that node's other tasks are rescheduled first.
  */
-export function listFailoverHolds(view: View): readonly CapacityHold[] {
-  const holds = new Map<string, CapacityHold>();
+export function listFailoverReservations(view: View): readonly CapacityReservation[] {
+  const reservations = new Map<string, CapacityReservation>();
   for (const standby of view.standbys()) {
     const service = findService(view, standby);
     const nodeId = service && findFailoverNode(view, service, standby);
     if (service === undefined || nodeId === undefined) continue;
     const { TaskTemplate, EndpointSpec } = getServingService(service).spec;
     const { serviceId, slot } = standby;
-    holds.set(`${serviceId}/${slot}`, {
+    reservations.set(`${serviceId}/${slot}`, {
       serviceId,
       slot,
       nodeId,
       demand: getDemand(TaskTemplate, EndpointSpec?.Ports ?? []),
     });
   }
-  return [...holds.values()];
+  return [...reservations.values()];
 }
 
 function findFailoverNode(view: View, service: Service, standby: Standby): NodeId | undefined {
@@ -41,7 +41,7 @@ function findFailoverNode(view: View, service: Service, standby: Standby): NodeI
     return listLiveTasks().some((task) => !isAssigned(task) && task.nodeId === failover.to) ? failover.to : undefined;
   const mayBeUp = (id: NodeId): boolean => (view.node(id)?.status.state ?? "down") !== "down";
   if (standby.retiredAt !== undefined || mayBeUp(standby.from) || listLiveTasks().length === 0) return undefined;
-  // If the task did not fit even before the failure, a hold would take capacity from the tasks that run on the node.
+  // If the task did not fit even before the failure, a reservation would take capacity from the tasks that run on the node.
   return listCompleteStandbys(view, service.id, standby.slot)
     .filter(({ taskError }) => taskError === undefined)
     .map(({ to }) => findCurrentNodeId(view, to))

@@ -32,7 +32,7 @@ import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
 import { withBlockedReason } from "./blocked-reason.ts";
-import { listFailoverHolds } from "./failover-capacity.ts";
+import { listFailoverReservations } from "./failover-capacity.ts";
 import { isNewWriter } from "./new-writer.ts";
 import { excludeCopies, explainSupersededCopy, findSupersededCopies } from "./superseded-copies.ts";
 import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
@@ -45,11 +45,11 @@ const tasksPerStep = 500;
 export function* placePendingTasks(draft: Draft, cycle: PlanContext): Pausable<boolean> {
   const { clusterIndex } = cycle;
   allocateMissingAddresses(draft, cycle);
-  clusterIndex.heldCapacity.set(listFailoverHolds(draft));
+  clusterIndex.reservedCapacity.set(listFailoverReservations(draft));
   clusterIndex.queue.wake(clusterIndex.takeChangedHosts());
   do {
     if (!(yield* placeRound(draft, cycle))) return false;
-    clusterIndex.heldCapacity.set(listFailoverHolds(draft));
+    clusterIndex.reservedCapacity.set(listFailoverReservations(draft));
     // Repeat, because the tasks just placed may satisfy other tasks' affinity rules.
   } while (clusterIndex.queue.wake(clusterIndex.takeChangedHosts()) || clusterIndex.queue.takeLateTask());
   return true;
@@ -60,7 +60,7 @@ export function* placePendingTasks(draft: Draft, cycle: PlanContext): Pausable<b
  * that every service gets one task before any service gets two. Returns false if the cycle's budget ran out.
  */
 function* placeRound(draft: Draft, cycle: PlanContext): Pausable<boolean> {
-  const { queue, heldCapacity } = cycle.clusterIndex;
+  const { queue, reservedCapacity } = cycle.clusterIndex;
   const failures = new Map<WaitingGroup, PlacementFailure>();
   const deferredGroups: WaitingGroup[] = [];
   let resumedCount = 0;
@@ -73,7 +73,7 @@ function* placeRound(draft: Draft, cycle: PlanContext): Pausable<boolean> {
     try {
       // Held capacity is available to tasks that can run on no other node, including the tasks that it is held for.
       isDone = group.isPreassigned
-        ? heldCapacity.ignore(() => placer.confirmPreassignedTasks())
+        ? reservedCapacity.ignore(() => placer.confirmPreassignedTasks())
         : yield* placer.placeAll();
     } catch (error) {
       cycle.errors.add("service", group.serviceId, error);

@@ -20,7 +20,7 @@ import { hasNoReportedFiles } from "../../volume/hints.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
 import { findReadDataNode, findUnsearchedReadPath, listReaderNodes } from "../../volume/readers.ts";
 import { formatLostDataHint } from "../../volume/recovery.ts";
-import { holdsReplica } from "../../volume/replicas.ts";
+import { locksReplica } from "../../volume/replicas.ts";
 import { listDataProblems } from "../../volume/slot-data.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
@@ -197,7 +197,7 @@ export function isPinnedByVolumes(view: View, task: Task, service: Service): boo
   if (nodeId === undefined || !followsVolumes(service)) return false;
   if (findReadDataNode(view, service, task.spec) === nodeId) return true;
   return expandMounts(task, getTemplateNode(nodeId, view.node(nodeId))).some((mount) =>
-    holdsReplica(view, getServingService(service), mount, nodeId),
+    locksReplica(view, getServingService(service), mount, nodeId),
   );
 }
 

@@ -2,8 +2,8 @@ import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Pausable } from "../../../base/pausable.ts";
-import { findSlotHold } from "../../../model/service/hold.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
+import { findSlotLock } from "../../../model/service/slot-lock.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isAvailable, type Task } from "../../../model/task/task.ts";
@@ -11,10 +11,10 @@ import { pinsReplicas } from "../../volume/replicas.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
 import { findLowestUnusedSlots, groupSlotsByNumber, type Slot } from "../index/slot.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
-import { isSuspended, reconcileHold } from "./hold.ts";
 import { evaluateSlot, isUnavoidableLoss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { move } from "./move.ts";
 import { promote, repairSlot, shouldRestart } from "./restart.ts";
+import { isSuspended, reconcileLockedSlot } from "./slot-lock.ts";
 import { updateSlots } from "./update.ts";
 
 /**
@@ -65,7 +65,7 @@ export function* reconcileReplicated(
     ...surplus.flatMap((slot) => setDesiredStates(slot.tasks, "remove")),
     ...repairs.flatMap((result) => result.actions),
     ...vacantSlots
-      .filter((slot) => findSlotHold(service, slot) === undefined)
+      .filter((slot) => findSlotLock(service, slot) === undefined)
       .map((slot) => ({ kind: "start", slot, origin: "slot", desired: "running" }) as const),
   ];
   // The update continues in the next pass, when the retry of its failed task is in the cluster state.
@@ -117,7 +117,7 @@ interface EvaluatedSlot {
 }
 
 function repairOrMove({ slot, evaluations }: EvaluatedSlot, context: ReconcileContext) {
-  const hold = reconcileHold(slot, context.service);
+  const hold = reconcileLockedSlot(slot, context.service);
   // Set `isMoving`, so that rolling updates skip a slot that is stopped for a backup or volume move. The slot's next
   // task gets the current spec anyway.
   if (hold !== undefined) return { slot, isMoving: true, ...hold };

@@ -4,8 +4,8 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { conditionRules, findMemberFault, hasHungDisk, mayHaveMemberFault } from "../../../model/node/condition.ts";
 import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
 import { isReplica } from "../../../model/release/hold.ts";
-import { findSlotHold } from "../../../model/service/hold.ts";
 import { getMajority, isMember, keepsMajority } from "../../../model/service/members.ts";
+import { findSlotLock } from "../../../model/service/slot-lock.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { passesPrimaryCheck } from "../../../model/task/checks.ts";
 import { isAvailable, isLive, isRunning, type Task } from "../../../model/task/task.ts";
@@ -77,7 +77,7 @@ function assessHealthyMembers(
   const running = tasks.filter((task) => {
     const node = getNode(task, context);
     if (node === undefined || !isRunning(task) || !isMember(task.spec) || task.away !== undefined) return false;
-    const isLeaving = isImmediateDrain(node) || findSlotHold(context.service, task.slot) !== undefined;
+    const isLeaving = isImmediateDrain(node) || findSlotLock(context.service, task.slot) !== undefined;
     return node.status.state !== "down" && !isLeaving && !isWithdrawn(task) && isHealthy(node);
   });
   const ready = running.filter(isAvailable);

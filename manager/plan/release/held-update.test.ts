@@ -6,7 +6,7 @@ import { isHeld, isReplica } from "../../../model/release/hold.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isAvailable, isTerminal, type Task } from "../../../model/task/task.ts";
 import { soakSize } from "../../../raft/test/soak.ts";
-import { holdSlot, releaseSlots } from "../../operations/slot-hold.ts";
+import { lockSlot, releaseSlots } from "../../operations/slot-lock.ts";
 import { createDraft } from "../../store/draft.ts";
 import { computeItems } from "../scenario/items.ts";
 import { joinCommand, type TestLeaderOptions } from "../scenario/leader.ts";
@@ -69,10 +69,10 @@ test("does not stop a replica for a volume operation while the service's release
   const { id } = getWeb(script);
   const hold = { owner: "run", slot: 1, reason: "a restore" };
   const draft = createDraft(script.world.state);
-  holdSlot(draft, id, hold);
+  lockSlot(draft, id, hold);
   releaseSlots(draft, hold.owner);
   script.run("work");
-  expect(() => holdSlot(createDraft(script.world.state), id, hold)).toThrow(
+  expect(() => lockSlot(createDraft(script.world.state), id, hold)).toThrow(
     "the release command of service web is running",
   );
 });

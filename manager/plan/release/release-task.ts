@@ -8,7 +8,7 @@ import { findBlocker } from "../../../model/operation/overlap.ts";
 import type { HeldService } from "../../../model/release/hold.ts";
 import type { ReleaseCommand } from "../../../model/release/release-command.ts";
 import { finishRelease, formatRetryHint } from "../../../model/release/transitions.ts";
-import { findSlotHold } from "../../../model/service/hold.ts";
+import { findSlotLock } from "../../../model/service/slot-lock.ts";
 import { exitedOnItsOwn, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { mergeResults, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
 import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
@@ -52,7 +52,7 @@ function getStopTime(task: Task, context: ReconcileContext): Instant {
   if (task.desiredState === "ready") {
     const [evaluation] = evaluateSlot({ number: task.slot, tasks: [task], wanted: [task] }, context);
     const isCurrent =
-      task.id === service.updateStatus?.hold?.releaseTaskId && findSlotHold(service, task.slot) === undefined;
+      task.id === service.updateStatus?.hold?.releaseTaskId && findSlotLock(service, task.slot) === undefined;
     return isCurrent && evaluation?.loss === undefined ? never : 0;
   }
   const node = getNode(task, view);
@@ -97,8 +97,8 @@ function prepareTask(release: ReleaseCommand, { service, view, now }: HeldUpdate
   });
   if (getServiceSettings(service.spec).isStopped) return wait("for the service to be started");
   const slot = service.spec.Mode.Global === undefined ? 1 : 0;
-  const slotHold = findSlotHold(service, slot);
-  if (slotHold !== undefined) return wait(`while the service is stopped for ${slotHold.reason}`);
+  const slotLock = findSlotLock(service, slot);
+  if (slotLock !== undefined) return wait(`while the service is stopped for ${slotLock.reason}`);
   const blocker = findBlocker(view, service, { kind: "release" });
   if (blocker !== undefined) return wait(`for ${blocker.name}`);
   const dependency = findUnreadyDependency(service, release.waitFor, view);

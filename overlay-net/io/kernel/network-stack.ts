@@ -13,9 +13,9 @@ import {
   type TrackedFlow,
 } from "../../netlink/flow.ts";
 import {
-  buildGenerationRequest,
+  buildRulesetVersionRequest,
   buildTablesRequest,
-  parseGeneration,
+  parseRulesetVersion,
   parseTableName,
 } from "../../netlink/nft-table.ts";
 import {
@@ -166,8 +166,8 @@ export class NetworkStack {
   async ruleChanges(): Promise<{ readonly all: number; readonly foreign: number }> {
     const socket = this.#getRulesSocket();
     return nftablesQueue.run(async () => {
-      const [body = new Uint8Array()] = requestSync(socket, buildGenerationRequest(this.#sequences.take()));
-      const all = parseGeneration(body);
+      const [body = new Uint8Array()] = requestSync(socket, buildRulesetVersionRequest(this.#sequences.take()));
+      const all = parseRulesetVersion(body);
       return { all, foreign: all - this.#skeinRuleChangeCount };
     });
   }

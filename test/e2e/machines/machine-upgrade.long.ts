@@ -120,10 +120,10 @@ test("no container is restarted and no request is dropped during the upgrade and
   expect(await listContainers(), [tasks, ...logs].join("\n")).toEqual(containers);
 });
 
-test("leaves no standby DNS resolver running", async () => {
+test("leaves no fallback DNS resolver running", async () => {
   for (const host of lab.hosts) {
-    expect(await lab.sh(host, "journalctl --unit 'skeind-standby-dns-*'")).toContain("standby DNS resolver started");
-    await until({ what: `the standby resolver on ${host} to exit`, timeoutMs: 60_000, everyMs: 500 }, async () => {
+    expect(await lab.sh(host, "journalctl --unit 'skeind-standby-dns-*'")).toContain("fallback DNS resolver started");
+    await until({ what: `the fallback resolver on ${host} to exit`, timeoutMs: 60_000, everyMs: 500 }, async () => {
       return (await lab.sh(host, "systemctl list-units --no-legend 'skeind-standby-dns-*'")) === "";
     });
     expect(await lab.sh(host, "nft list tables")).not.toContain("skein-standby");

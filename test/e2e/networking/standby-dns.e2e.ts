@@ -45,19 +45,19 @@ async function hasStandbyTable(port = ""): Promise<boolean> {
   return (await lab.exec("w2", ["nft", "list", "tables"])).stdout.includes(`skein-standby-${port}`);
 }
 
-test("the standby resolver answers DNS queries while skeind is down, and skeind takes over again after the standby resolver is killed", async () => {
+test("the fallback resolver answers DNS queries while skeind is down, and skeind takes over again after the fallback resolver is killed", async () => {
   const client = await createService("early");
   const stateDirectory = `${lab.host("w2").stateDirectory}/skein`;
-  // The standby resolver serves only the tasks in the saved state, and the worker saves its state after a delay.
+  // The fallback resolver serves only the tasks in the saved state, and the worker saves its state after a delay.
   const findTask = ["grep", "--quiet", client, `${stateDirectory}/worker/worker.journal`];
   await eventually("the worker to save the task", async () => (await lab.exec("w2", findTask)).code === 0);
   const command = [process.execPath, `${root}/daemon/main.ts`, "--standby-dns", "--state-dir", stateDirectory];
   const started = await lab.exec("w2", ["sh", "-c", '"$@" >/dev/null 2>&1 & echo $!', "sh", ...command]);
   try {
-    await eventually("the standby resolver to start", () => hasStandbyTable("61553"));
+    await eventually("the fallback resolver to start", () => hasStandbyTable("61553"));
     await createService("late");
     await eventually("skeind to resolve the new service", () => canResolve(client, "tasks.late"));
-    // A graceful stop saves the latest assignments, which the standby resolver then loads.
+    // A graceful stop saves the latest assignments, which the fallback resolver then loads.
     await lab.stopAgent("w2");
     expect(await canResolve(client, "early")).toBe(true);
     await eventually("a record that was created after the start", () => canResolve(client, "tasks.late"));
@@ -98,16 +98,16 @@ test("a task resolves names while its engine or skeind hangs, and after skeind i
   const skeind = assertPresent(findHostProcesses(readProcesses(), lab.host("w2")).agent, "skeind");
   sendSignal(skeind.pid, "SIGSTOP");
   try {
-    await eventually("the standby resolver to answer for the hung skeind", resolves);
+    await eventually("the fallback resolver to answer for the hung skeind", resolves);
   } finally {
     sendSignal(skeind.pid, "SIGCONT");
   }
-  await eventually("the standby resolver to exit after the hang", async () => !(await hasStandbyTable()));
+  await eventually("the fallback resolver to exit after the hang", async () => !(await hasStandbyTable()));
   expect(await resolves()).toBe(true);
 
   await lab.killAgent("w2");
-  await eventually("the standby resolver to answer", resolves);
+  await eventually("the fallback resolver to answer", resolves);
   await lab.start("w2");
-  await eventually("the standby resolver to exit", async () => !(await hasStandbyTable()));
+  await eventually("the fallback resolver to exit", async () => !(await hasStandbyTable()));
   expect(await resolves()).toBe(true);
 });

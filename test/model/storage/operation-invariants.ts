@@ -3,8 +3,8 @@ import type { AppliedChange, State } from "../../../manager/store/state.ts";
 import { isRestoreOrRecovery, isUnfinished } from "../../../model/backup/run.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getServingService, isHeld, isReplica } from "../../../model/release/hold.ts";
-import { findSlotHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { findSlotLock } from "../../../model/service/slot-lock.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import { isLive, isRunning } from "../../../model/task/task.ts";
 import { getReservation } from "../../../model/volume/copy-state.ts";
@@ -44,7 +44,7 @@ export function checkOperations(state: State, changes: readonly AppliedChange[])
     assertInvariant(source !== "backup" || (run !== undefined && isUnfinished(run)), `switch ${id} outlives its run`);
     // The hold of a restore expires if the task does not stop.
     if (source === "backup" || service === undefined || service.removedAt !== undefined) continue;
-    const isHeldBySwitch = findSlotHold(service, slot)?.owner === id;
+    const isHeldBySwitch = findSlotLock(service, slot)?.owner === id;
     assertInvariant(
       isHeldBySwitch === (phase === "switching" || phase === "undoing"),
       `switch ${id} is ${phase}, but its slot is ${isHeldBySwitch ? "held" : "not held"}`,

@@ -12,21 +12,18 @@ test("rejects a refresh if a failover could not replace the node's host path", a
   await expect(opened).rejects.toThrow("is a system directory");
 });
 
-test.runIf(hasMountNamespaces)(
-  "needs space for only one generation next to the copy that it will replace",
-  async () => {
-    const engine = new MemoryEngine();
-    const root = mkdtempSync(`${tmpdir()}/skein-target-`);
-    onTestFinished(() => rmSync(root, { recursive: true }));
-    engine.volumeRoot = root;
-    const { bavail, bsize } = statfsSync(root);
-    const source = { volumes: [{ labels: {}, diskBytes: 0.6 * bavail * bsize, isEmpty: false }], remappedRoot: "" };
-    const open = (fields: object) =>
-      new StandbyTarget(engine, "s2").open(
-        { names: ["data"], captureId: "c1", source, ...fields },
-        new AbortController().signal,
-      );
-    await expect(open({})).rejects.toThrow("not enough disk space");
-    expect(await open({ seedId: "s1" })).toBe("");
-  },
-);
+test.runIf(hasMountNamespaces)("needs space for only one buffer next to the copy that it will replace", async () => {
+  const engine = new MemoryEngine();
+  const root = mkdtempSync(`${tmpdir()}/skein-target-`);
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  engine.volumeRoot = root;
+  const { bavail, bsize } = statfsSync(root);
+  const source = { volumes: [{ labels: {}, diskBytes: 0.6 * bavail * bsize, isEmpty: false }], remappedRoot: "" };
+  const open = (fields: object) =>
+    new StandbyTarget(engine, "s2").open(
+      { names: ["data"], captureId: "c1", source, ...fields },
+      new AbortController().signal,
+    );
+  await expect(open({})).rejects.toThrow("not enough disk space");
+  expect(await open({ seedId: "s1" })).toBe("");
+});

@@ -49,11 +49,11 @@ import type { RestorePointKeeper } from "./restore-points.ts";
 import { createStorage, findStorage, isDiskFullError, requireSpace, requireStorage } from "./storage.ts";
 
 type Operation<Kind> = StandbyOperation & { readonly kind: Kind };
-type Generation = "a" | "b";
+type BufferName = "a" | "b";
 
-/** The file `standby.json`. It exists once a generation is complete. Replacing the file publishes a generation. */
+/** The file `standby.json`. It exists once a buffer is complete. Replacing the file publishes a buffer. */
 interface StandbyRecord {
-  readonly current: Generation;
+  readonly current: BufferName;
   readonly captureId: string;
   readonly capturedAt: Instant;
   /** The labels of each volume, by volume name. */
@@ -66,22 +66,22 @@ interface StandbyRecord {
   readonly owner?: CopyOwner;
   /** See `CaptureReport`. */
   readonly writers?: string;
-  /** The capture in the other generation. Absent once anything may have been written to that generation. */
+  /** The capture in the other buffer. Absent once anything may have been written to that buffer. */
   readonly spareCaptureId?: string;
-  /** Set while the current generation's directories may be in the service's volumes. */
+  /** Set while the current buffer's directories may be in the service's volumes. */
   readonly isInstalling?: true;
 }
 
-/** The refresh that may write to the spare generation. */
+/** The refresh that may write to the spare buffer. */
 interface OpenRefresh {
   readonly captureId: string;
-  readonly generation: Generation;
+  readonly buffer: BufferName;
   readonly labels: StandbyRecord["labels"];
   readonly missingNames: Set<string>;
   readonly mayBeEmpty: boolean;
 }
 
-/** The target's side of one standby. No transfer ever writes to the current generation. Calls must not overlap. */
+/** The target's side of one standby. No transfer ever writes to the current buffer. Calls must not overlap. */
 export class StandbyTarget {
   readonly #engine: Engine;
   readonly #id: string;
@@ -128,28 +128,28 @@ export class StandbyTarget {
           `volume ${names.join(", ")} is empty on the source: check that it is mounted at the right path`,
         );
     }
-    const generation = getSpare(record);
+    const buffer = getSpare(record);
     let baseId = record?.spareCaptureId ?? "";
-    // The predecessor's copy takes the space of the second generation until this copy replaces it.
-    const generationCount = record === undefined && seedId !== undefined ? 1 : 2;
+    // The predecessor's copy takes the space of the second buffer until this copy replaces it.
+    const bufferCount = record === undefined && seedId !== undefined ? 1 : 2;
     await this.#freeSpaceOnFailure(storage, async () => {
       await requireSpace(
         storage,
-        generationCount * source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0),
+        bufferCount * source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0),
         signal,
       );
       if (record !== undefined && (await prepareSpare(storage, record, signal))) baseId = record.captureId;
-      for (const name of names) await mkdir(getSubdirectory(storage, generation, name), { recursive: true });
+      for (const name of names) await mkdir(getSubdirectory(storage, buffer, name), { recursive: true });
     });
     const labels = Object.fromEntries(names.map((name, index) => [name, source.volumes[index]?.labels ?? {}]));
-    this.#refresh = { captureId, generation, labels, missingNames: new Set(names), mayBeEmpty };
+    this.#refresh = { captureId, buffer, labels, missingNames: new Set(names), mayBeEmpty };
     return baseId;
   }
 
   async receive(request: StandbyDataRequest, stream: Duplex, signal: AbortSignal): Promise<void> {
-    const { generation, missingNames } = this.#requireRefresh(request.captureId);
+    const { buffer, missingNames } = this.#requireRefresh(request.captureId);
     const storage = await requireStorage(this.#engine, this.#id);
-    const directory = getSubdirectory(storage, generation, request.name);
+    const directory = getSubdirectory(storage, buffer, request.name);
     missingNames.add(request.name);
     await this.#freeSpaceOnFailure(storage, () =>
       receiveChanges(directory, stream, { ...request, isFinal: true }, signal),
@@ -161,31 +161,31 @@ export class StandbyTarget {
     { names, captureId, capturedAt, protectedNames = [], refreshCounts = [], history }: Operation<"publish">,
     signal: AbortSignal,
   ): Promise<PublishReport> {
-    const { generation, labels, missingNames, mayBeEmpty } = this.#requireRefresh(captureId);
+    const { buffer, labels, missingNames, mayBeEmpty } = this.#requireRefresh(captureId);
     this.#refresh = undefined;
     if (missingNames.size > 0) throw precondition(`volume ${[...missingNames].join(", ")} was not received`);
     const storage = await requireStorage(this.#engine, this.#id);
     const previous = await readRecord(storage);
     const emptyNames: string[] = [];
-    for (const name of names) if (await isEmpty(getSubdirectory(storage, generation, name))) emptyNames.push(name);
+    for (const name of names) if (await isEmpty(getSubdirectory(storage, buffer, name))) emptyNames.push(name);
     const hasNoFiles = emptyNames.length === names.length;
     if (hasNoFiles) await rejectEmptiedSource(storage, previous, names);
     const emptied = emptyNames.find((name) => protectedNames.includes(name) || (hasNoFiles && !mayBeEmpty));
     if (emptied !== undefined) throw precondition(`volume ${emptied} became empty during the refresh`);
     const sizes: Record<string, VolumeSize> = {};
-    for (const name of names) sizes[name] = await measure(getSubdirectory(storage, generation, name), signal);
+    for (const name of names) sizes[name] = await measure(getSubdirectory(storage, buffer, name), signal);
     await flushVolume(storage, signal);
     const reason = previous && history && getKeepReason(previous, sizes, history);
     const historyError = reason && history && (await this.keepCopy(history, reason, signal));
     if (historyError && reason === "deletion" && history?.mayRefuse === true) return { historyError, isRefused: true };
     const spare = previous && { spareCaptureId: previous.captureId };
     const origin = history && { owner: history.owner, ...(history.writers && { writers: history.writers }) };
-    const record = { current: generation, captureId, capturedAt, labels, sizes, refreshCounts };
+    const record = { current: buffer, captureId, capturedAt, labels, sizes, refreshCounts };
     await writeRecord(storage, { ...record, ...spare, ...origin });
     return historyError ? { historyError } : {};
   }
 
-  /** Stores the current generation as a restore point, if there is one. Returns the reason for a failure. */
+  /** Stores the current buffer as a restore point, if there is one. Returns the reason for a failure. */
   async keepCopy(
     request: HistoryRequest,
     reason: RestorePointReason,
@@ -200,7 +200,7 @@ export class StandbyTarget {
     return await this.#keeper.keep({ ...request, owner, reason, captureId, capturedAt, volumes }, signal);
   }
 
-  /** The current generation's directories are the staging directories. Safe to repeat. */
+  /** The current buffer's directories are the staging directories. Safe to repeat. */
   async install(operation: Operation<"install">, signal: AbortSignal): Promise<InstallReport> {
     const { names } = operation;
     this.#refresh = undefined;
@@ -263,7 +263,7 @@ export class StandbyTarget {
     return volume !== undefined && (await readProvenance(volume)) === this.#id ? volume : undefined;
   }
 
-  /** Returns the current generation, or one of its volumes. Nothing writes to it before the next `open`. */
+  /** Returns the current buffer, or one of its volumes. Nothing writes to it before the next `open`. */
   async findCopy(name: string | undefined): Promise<VolumeDirectory> {
     const { storage, record } = await this.#find();
     if (record === undefined) throw precondition("the standby copy no longer exists");
@@ -273,13 +273,13 @@ export class StandbyTarget {
 
   /** Like `findCopy`, but throws if files are missing. */
   async findIntactVolumes(names: readonly string[], signal: AbortSignal): Promise<readonly VolumeDirectory[]> {
-    const generation = await this.findCopy(undefined);
+    const buffer = await this.findCopy(undefined);
     const { storage, record } = await this.#find();
     for (const name of names) {
       const damage = record && (await findDamage(storage, record, name, signal));
       if (damage !== undefined) throw precondition(`the standby copy of volume ${name} is damaged (${damage})`);
     }
-    return names.map((name) => getSubdirectory(generation, name));
+    return names.map((name) => getSubdirectory(buffer, name));
   }
 
   /** Lets `fill` supply the files from which the first refresh starts. Does nothing after the first call. */
@@ -287,12 +287,12 @@ export class StandbyTarget {
     names: readonly string[],
     fill: (name: string, directory: VolumeDirectory) => Promise<void>,
   ): Promise<void> {
-    const generation = getSubdirectory(await createStorage(this.#engine, this.#id), getSpare(undefined));
-    if ((await mkdir(generation, { recursive: true })) === undefined) return;
-    for (const name of names) await fill(name, getSubdirectory(generation, name));
+    const buffer = getSubdirectory(await createStorage(this.#engine, this.#id), getSpare(undefined));
+    if ((await mkdir(buffer, { recursive: true })) === undefined) return;
+    for (const name of names) await fill(name, getSubdirectory(buffer, name));
   }
 
-  /** Gives the spare generation to a move or a successor. The current generation stays complete, in case the source fails. */
+  /** Gives the spare buffer to a move or a successor. The current buffer stays complete, in case the source fails. */
   async seed({ name, directory }: SeedRequest, signal: AbortSignal): Promise<void> {
     this.#refresh = undefined;
     const { storage, record } = await this.#find();
@@ -314,7 +314,7 @@ export class StandbyTarget {
     return this.#refresh;
   }
 
-  /** Deletes the spare generation if the disk is full, because the node's running tasks need the space. */
+  /** Deletes the spare buffer if the disk is full, because the node's running tasks need the space. */
   async #freeSpaceOnFailure(storage: VolumeDirectory, work: () => Promise<unknown>): Promise<void> {
     try {
       await work();
@@ -354,7 +354,7 @@ export async function describeStorage(engine: Engine, id: string): Promise<Stora
   return { copy: { capturedAt, volumes, refreshCounts, ...(stack !== undefined && { stack }) } };
 }
 
-/** Returns why the current generation is worth keeping before a generation with these sizes replaces it. */
+/** Returns why the current buffer is worth keeping before a buffer with these sizes replaces it. */
 function getKeepReason(
   current: StandbyRecord,
   sizes: StandbyRecord["sizes"],
@@ -368,11 +368,11 @@ function getKeepReason(
   return writers === current.writers ? "hourly" : "restart";
 }
 
-function getSpare(record: StandbyRecord | undefined): Generation {
+function getSpare(record: StandbyRecord | undefined): BufferName {
   return record?.current === "a" ? "b" : "a";
 }
 
-/** Allows writes to the spare generation. Returns true if the spare was missing, and is now a copy of the current one. */
+/** Allows writes to the spare buffer. Returns true if the spare was missing, and is now a copy of the current one. */
 async function prepareSpare(storage: VolumeDirectory, record: StandbyRecord, signal: AbortSignal): Promise<boolean> {
   if (record.spareCaptureId !== undefined) await writeRecord(storage, omit(record, ["spareCaptureId"]));
   const spare = getSpare(record);
@@ -407,7 +407,7 @@ function formatSize({ files, bytes }: VolumeSize): string {
   return `${files} files with ${bytes} bytes`;
 }
 
-/** Detects files that were deleted from the current generation or truncated, for example to free disk space. */
+/** Detects files that were deleted from the current buffer or truncated, for example to free disk space. */
 async function findDamage(
   storage: VolumeDirectory,
   { current, sizes }: StandbyRecord,

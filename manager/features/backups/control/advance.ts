@@ -14,10 +14,10 @@ import { hasReplicaStopped, isNodeLost } from "../../../operations/replica.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { findLastNode } from "../../../volume/slot-data.ts";
 import { findBackupFirstError } from "./backup-first.ts";
-import { getDowntimeError, getDowntimeLimit, isStoppedByRun } from "./hold.ts";
 import { findBusyUntil } from "./node-slots.ts";
 import { finishRun, listUnfinishedRuns, recordDelay } from "./runs.ts";
 import { advanceSchedules } from "./schedules.ts";
+import { getDowntimeError, getDowntimeLimit, isStoppedByRun } from "./slot-lock.ts";
 import {
   type AdvanceContext,
   findBlockingRun,

@@ -19,15 +19,15 @@ import { findPreview } from "../../../../model/stack/preview.ts";
 import { isLive, isRunning, type Task } from "../../../../model/task/task.ts";
 import { requireRow } from "../../../control/check.ts";
 import { listSlotReplicas, type Replica } from "../../../operations/replica.ts";
-import { holdSlot } from "../../../operations/slot-hold.ts";
+import { lockSlot } from "../../../operations/slot-lock.ts";
 import { isOutdated } from "../../../plan/reconcile/outdated.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { findDataNode } from "../backup-job.ts";
 import { findScheduledTarget } from "../covered-services.ts";
 import { listBackupSlots } from "../primary.ts";
 import { findTaskVersion } from "../task-version.ts";
-import { getHoldReason } from "./hold.ts";
 import { findDuplicateRun, queueRun, type RunContext } from "./runs.ts";
+import { getLockReason } from "./slot-lock.ts";
 
 /* Backs up the data before an operation that keeps no copy of it: a restore into a primary, or a database's new image. */
 
@@ -80,7 +80,7 @@ export function backUpBeforeUpdate(draft: Draft, before: ConfiguredService, cont
     const precedes = { kind: "update", specVersion: service.specVersion, until, replicaState, ...guard } as const;
     const request = { service, slot, target, precedes };
     if (replicaState === "running") queueBackup(draft, request, context);
-    else queueBackupWithHold(draft, request, context);
+    else queueBackupWithLock(draft, request, context);
   }
 }
 
@@ -105,7 +105,7 @@ function findIdleVersion(
 }
 
 /** Nothing else would keep the planner from starting the new image. */
-function queueBackupWithHold(
+function queueBackupWithLock(
   draft: Draft,
   request: Replica & {
     readonly target: string;
@@ -118,7 +118,7 @@ function queueBackupWithHold(
   const run = requireRow(nested, "backupRun", queueBackup(nested, request, context));
   if (run.state !== "queued" || run.heldAt !== undefined) return;
   try {
-    holdSlot(nested, service.id, { owner: run.id, slot, reason: getHoldReason(run), until: precedes.until });
+    lockSlot(nested, service.id, { owner: run.id, slot, reason: getLockReason(run), until: precedes.until });
   } catch (error) {
     if (error instanceof SkeinError) return;
     throw error;

@@ -18,8 +18,8 @@ import { listBackupSlots, planLoadJob } from "../primary.ts";
 import { planRestoreJob } from "../restore-plan.ts";
 import { findBackupCopy } from "../standby-source.ts";
 import { listEarlierVersions } from "../task-version.ts";
-import { findOperationObstacle } from "./hold.ts";
 import { assignJob, listUnfinishedRuns, type RunContext } from "./runs.ts";
+import { findOperationObstacle } from "./slot-lock.ts";
 
 export interface AdvanceContext extends RunContext {
   readonly leaderId: NodeId;

@@ -28,7 +28,7 @@ import { findSwitch, type RestoreSwitch } from "../../../../model/volume/switch.
 import { hasStackPrefix } from "../../../authz/rbac/stack-owner.ts";
 import { abandonReleaseTasks } from "../../../operations/recovery.ts";
 import { listVolumes, type Replica } from "../../../operations/replica.ts";
-import { holdSlot } from "../../../operations/slot-hold.ts";
+import { lockSlot } from "../../../operations/slot-lock.ts";
 import { beginSwitch, commitSwitch, stopForSwitch, updateSwitch } from "../../../operations/volume-switch.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { listSidecarTasks } from "../../../volume/sidecars.ts";
@@ -37,9 +37,15 @@ import { checkDestination } from "../restore-plan.ts";
 import { explainDamage, planCommitChecks } from "../verification.ts";
 import { recordDamage } from "./damage.ts";
 import { applyFindings } from "./findings.ts";
-import { findOperationObstacle, getDowntimeError, getDowntimeLimit, getHoldReason, isStoppedByRun } from "./hold.ts";
 import { forgetExpiredSnapshots, formatFullTargetFix, pruneFullTarget, queuePruning } from "./prune.ts";
 import { assignJob, finishRun, type RunContext, releaseRun } from "./runs.ts";
+import {
+  findOperationObstacle,
+  getDowntimeError,
+  getDowntimeLimit,
+  getLockReason,
+  isStoppedByRun,
+} from "./slot-lock.ts";
 import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
 import { rememberRepository } from "./targets.ts";
 
@@ -180,14 +186,14 @@ function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
   }
   if (run.kind === "recover") abandonReleaseTasks(draft, replica, now);
   const { id, slot, nodeId: to, job } = run;
-  const hold = { reason: getHoldReason(run), until: now + getDowntimeLimit(replica, run) };
+  const hold = { reason: getLockReason(run), until: now + getDowntimeLimit(replica, run) };
   if (job?.spec.kind === "restore") {
     const volumes = job.spec.volumes.map(({ name }) => name);
     const subject = { id, serviceId: replica.service.id, slot, volumes, from: to, to, startedAt: now };
     const next = { ...subject, source: "backup", phase: "switching", abandoned: [] } as const;
     beginSwitch(draft, next);
     stopForSwitch(draft, next, hold);
-  } else holdSlot(draft, replica.service.id, { owner: id, slot, ...hold });
+  } else lockSlot(draft, replica.service.id, { owner: id, slot, ...hold });
   draft.put("backupRun", { ...run, step: "stopping", heldAt: now });
 }
 
@@ -219,7 +225,7 @@ export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replic
     ...(run.service?.stack !== undefined && { stack: run.service.stack }),
   };
   // The hold no longer expires, because only the node can confirm that the volumes are complete.
-  holdSlot(draft, replica.service.id, { owner: run.id, slot: run.slot, reason: getHoldReason(run) });
+  lockSlot(draft, replica.service.id, { owner: run.id, slot: run.slot, reason: getLockReason(run) });
   assignJob(draft, run, "install", job);
 }
 

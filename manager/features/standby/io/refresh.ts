@@ -228,7 +228,7 @@ export class Refresh {
     throw new Error(problem.error);
   }
 
-  /** The first copy takes over a predecessor's spare generation, which saves both disk space and most of the transfer. */
+  /** The first copy takes over a predecessor's spare buffer, which saves both disk space and most of the transfer. */
   #findSeed(): { readonly seedId?: string } {
     const { id, serviceId, slot, to } = this.#standby;
     const newest = listCompleteStandbys(this.#port.view(), serviceId, slot).find((copy) => copy.to === to);

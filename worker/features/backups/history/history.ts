@@ -129,7 +129,7 @@ export class History {
     const store = async (repository: Repository, within: AbortSignal): Promise<void> => {
       if (earlier.length === 0 && (await repository.list([])) === undefined) await repository.create();
       for (const { name, directory: source } of volumes) {
-        // restic recognizes an unchanged file by its inode, so each generation of the copy needs its own parent.
+        // restic recognizes an unchanged file by its inode, so each buffer of the copy needs its own parent.
         const parent = earlierParts.findLast((part) => part.directory === source)?.snapshotId;
         const backup = { directory: source, tags: [], parent, tolerates: "none", signal: within } as const;
         const { snapshotId } = await repository.retryWhileLocked(() =>

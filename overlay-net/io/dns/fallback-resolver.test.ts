@@ -3,8 +3,8 @@ import { afterEach, expect, test, vi } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
+import { startFallbackResolver } from "./fallback-resolver.ts";
 import { Resolver } from "./resolver.ts";
-import { startStandbyResolver } from "./standby-resolver.ts";
 
 const items: readonly AssignmentItem[] = [
   {
@@ -39,6 +39,6 @@ test("does not redirect queries if the redirect rules would remain in the kernel
   const nft = vi.spyOn(NetworkStack.prototype, "nft").mockResolvedValue();
   nft.mockRejectedValueOnce(new Error("unknown table option owner"));
   const assignments = new Map(items.map((item) => [getItemKey(item), item]));
-  await expect(startStandbyResolver(tmpdir(), assignments, "upgrade")).rejects.toThrow("needs Linux 5.12");
+  await expect(startFallbackResolver(tmpdir(), assignments, "upgrade")).rejects.toThrow("needs Linux 5.12");
   expect(nft).toHaveBeenCalledOnce();
 });

@@ -8,8 +8,8 @@ import { getStatePaths, readIdentity } from "../node/state/identity.ts";
 import {
   getPluginSocketPath,
   isMainResolverListening,
-  startStandbyResolver,
-} from "../overlay-net/io/dns/standby-resolver.ts";
+  startFallbackResolver,
+} from "../overlay-net/io/dns/fallback-resolver.ts";
 import { StateStore } from "../worker/io/state/store.ts";
 import { hangVariable, watchdogVariable } from "./dns-watchdog.ts";
 import type { Settings } from "./flags.ts";
@@ -20,7 +20,7 @@ import type { Settings } from "./flags.ts";
  */
 const startupTimeoutMs = 15_000;
 /**
- * The standby process exits after this time if skeind is never restarted, for example because the installation failed.
+ * The fallback process exits after this time if skeind is never restarted, for example because the installation failed.
  */
 const maxLifetimeMs = 300_000;
 /**
@@ -34,7 +34,7 @@ const pollMs = 250;
  * Implements `skeind --standby-dns`. While skeind is not running, this process answers the DNS queries of running
  * tasks, using the worker's saved state. It does not modify the state directory.
  */
-export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Logger): Promise<void> {
+export async function serveFallbackDns({ stateDir, pluginDir }: Settings, log: Logger): Promise<void> {
   if (process.env[watchdogVariable] === undefined) {
     await serve(stateDir, { reason: "upgrade", isNeeded: watchRestart(pluginDir) }, log);
     return;
@@ -48,7 +48,7 @@ export async function serveStandbyDns({ stateDir, pluginDir }: Settings, log: Lo
   }
   // `skeind --clear` removes this directory.
   const isNeeded = (): boolean => existsSync(getStatePaths(stateDir).network) && !isMainResolverListening(pluginDir);
-  // If skeind keeps crashing, later standby processes find the port in use, and exit. This process therefore checks
+  // If skeind keeps crashing, later fallback processes find the port in use, and exit. This process therefore checks
   // again after it has released the port.
   let hasTasks = true;
   while (hasTasks && isNeeded()) hasTasks = await serve(stateDir, { reason: "failure", isNeeded }, log);
@@ -79,11 +79,11 @@ async function serve(
   const identity = await readIdentity(stateDir);
   const loadAssignments = async (): Promise<Assignments> =>
     identity === undefined ? new Map() : (await new StateStore(paths.worker, identity.nodeId).load()).assignments;
-  const resolver = await startStandbyResolver(paths.network, await loadAssignments(), reason);
+  const resolver = await startFallbackResolver(paths.network, await loadAssignments(), reason);
   log.info(
     resolver === undefined
-      ? "standby DNS resolver is not needed: no task on this node uses it"
-      : "standby DNS resolver started",
+      ? "fallback DNS resolver is not needed: no task on this node uses it"
+      : "fallback DNS resolver started",
   );
   if (process.env["NOTIFY_SOCKET"] !== undefined) execFileSync("systemd-notify", ["--ready"]);
   if (resolver === undefined) return false;
@@ -100,7 +100,7 @@ async function serve(
   const drainDeadline = performance.now() + drainTimeoutMs;
   while (performance.now() < drainDeadline && existsSync(paths.network)) await sleep(pollMs);
   await resolver.close();
-  log.info("standby DNS resolver stopped");
+  log.info("fallback DNS resolver stopped");
   return true;
 }
 

@@ -3,17 +3,17 @@ import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/ru
 import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
-import { findSlotHold } from "../../../../model/service/hold.ts";
+import { findSlotLock } from "../../../../model/service/slot-lock.ts";
 import type { Replica } from "../../../operations/replica.ts";
 import type { BackupObstacle } from "../backup-job.ts";
 
 /** Returns the text that completes the message "the task is stopped for …". */
-export function getHoldReason({ kind, id }: BackupRun): string {
+export function getLockReason({ kind, id }: BackupRun): string {
   return `${kind === "recover" ? "recovery" : kind} ${id}`;
 }
 
 export function isStoppedByRun({ service, slot }: Replica, run: BackupRun): boolean {
-  return findSlotHold(service, slot)?.owner === run.id;
+  return findSlotLock(service, slot)?.owner === run.id;
 }
 
 /** Returns an obstacle if the run must wait for another operation on the service. */

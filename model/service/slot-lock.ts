@@ -5,7 +5,7 @@ import type { Service } from "./service.ts";
  * Keeps one replica of a service stopped while its volumes are copied or replaced. This record is stored in the service
  * object instead of the spec, so that a deploy does not remove it.
  */
-export interface SlotHold {
+export interface SlotLock {
   /** The ID of the volume move or backup run that is keeping the replica stopped. */
   readonly owner: string;
   readonly slot: number;
@@ -18,23 +18,23 @@ export interface SlotHold {
   readonly until?: Instant;
 }
 
-export function findSlotHold({ holds }: Service, slot: number): SlotHold | undefined {
-  return holds?.find((hold) => hold.slot === slot);
+export function findSlotLock({ holds }: Service, slot: number): SlotLock | undefined {
+  return holds?.find((lock) => lock.slot === slot);
 }
 
 /**
  * Returns the service with only the `holds` entries that satisfy `keep`. Returns the same object if nothing changes.
  */
-export function filterSlotHolds(service: Service, keep: (hold: SlotHold) => boolean): Service {
+export function filterSlotLocks(service: Service, keep: (lock: SlotLock) => boolean): Service {
   const { holds = [], ...rest } = service;
-  const remainingHolds = holds.filter(keep);
-  if (remainingHolds.length === holds.length) return service;
-  return remainingHolds.length === 0 ? rest : { ...rest, holds: remainingHolds };
+  const remainingLocks = holds.filter(keep);
+  if (remainingLocks.length === holds.length) return service;
+  return remainingLocks.length === 0 ? rest : { ...rest, holds: remainingLocks };
 }
 
-/** Returns the services in which the owner holds a slot, without those holds. */
+/** Returns the services in which the owner locks a slot, without those locks. */
 export function listReleasedServices(services: Iterable<Service>, owner: string): readonly Service[] {
   return [...services]
-    .filter(({ holds }) => holds?.some((hold) => hold.owner === owner))
-    .map((service) => filterSlotHolds(service, (hold) => hold.owner !== owner));
+    .filter(({ holds }) => holds?.some((lock) => lock.owner === owner))
+    .map((service) => filterSlotLocks(service, (lock) => lock.owner !== owner));
 }

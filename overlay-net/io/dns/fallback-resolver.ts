@@ -8,10 +8,10 @@ import { dockerDefaultNameservers } from "../../dns/resolv-conf.ts";
 import { buildZone } from "../../dns/zone.ts";
 import { isMeshAddress } from "../../nft/host-rules.ts";
 import {
-  buildStandbyRules,
-  getStandbyTable,
+  buildFallbackRules,
+  fallbackPorts,
+  getFallbackTable,
   resolverPorts,
-  standbyPorts,
   watchdogPort,
 } from "../../nft/resolver-rules.ts";
 import { script } from "../../nft/script.ts";
@@ -21,7 +21,7 @@ import { createOwnedTable } from "../nft/process-table.ts";
 import { Resolver } from "./resolver.ts";
 
 /** Answers the UDP DNS queries of this node's tasks from a separate process, while skeind is not running. */
-export interface StandbyResolver {
+export interface FallbackResolver {
   /** Replaces the DNS records. This does not change which tasks have their queries redirected. */
   update(assignments: Assignments): void;
   /** Sends new queries to skeind again. Queries that this process has already received are still answered. */
@@ -37,11 +37,11 @@ const placeholderMtu = 1_500;
  * resolver, because they need its responses to be delayed until their nftables rules exist. Returns undefined if the
  * node has no tasks. `stateDir` is the data plane's state directory; this function only reads it.
  */
-export async function startStandbyResolver(
+export async function startFallbackResolver(
   stateDir: string,
   assignments: Assignments,
   reason: "upgrade" | "failure",
-): Promise<StandbyResolver | undefined> {
+): Promise<FallbackResolver | undefined> {
   const initialState = computeDesiredState(assignments, placeholderMtu);
   const clients = initialState?.tasks.flatMap(({ gatewayAddress }) => gatewayAddress || []) ?? [];
   if (initialState === undefined || clients.length === 0) return undefined;
@@ -58,7 +58,7 @@ export async function startStandbyResolver(
     hasOtherEgress: (client) => store.hasOtherEgress(client),
   });
   const host = new NetworkStack();
-  const port = await resolver.listen(zone.self, reason === "upgrade" ? standbyPorts : [watchdogPort]);
+  const port = await resolver.listen(zone.self, reason === "upgrade" ? fallbackPorts : [watchdogPort]);
   const close = async (): Promise<void> => {
     await resolver.close();
     await host.close();
@@ -66,10 +66,10 @@ export async function startStandbyResolver(
   try {
     // Use a table that the kernel removes when this process exits. skeind would never remove the table, so a table left
     // behind by a crash would break the tasks' DNS until the next reboot.
-    await createOwnedTable(host, getStandbyTable(port), buildStandbyRules(zone.self, port, clients));
+    await createOwnedTable(host, getFallbackTable(port), buildFallbackRules(zone.self, port, clients));
   } catch (error) {
     await close();
-    const requirement = "the standby resolver needs Linux 5.12 and nftables 0.9.9";
+    const requirement = "the fallback resolver needs Linux 5.12 and nftables 0.9.9";
     throw new Error(`failed to redirect DNS queries (${requirement}): ${getErrorMessage(error)}`);
   }
   return {
@@ -79,13 +79,13 @@ export async function startStandbyResolver(
       desired = computeDesiredState(changed, placeholderMtu) ?? desired;
       zone = buildZone(desired, zone);
     },
-    stopRedirecting: () => host.nft(script`flush chain ${getStandbyTable(port)} redirect_queries`),
+    stopRedirecting: () => host.nft(script`flush chain ${getFallbackTable(port)} redirect_queries`),
     close,
   };
 }
 
 /**
- * Returns the path of the plugin socket. Every version of skeind recreates this socket when it starts. The standby
+ * Returns the path of the plugin socket. Every version of skeind recreates this socket when it starts. The fallback
  * process watches the socket to detect a restart.
  */
 export function getPluginSocketPath(pluginDir: string): string {

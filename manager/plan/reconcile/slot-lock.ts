@@ -1,7 +1,7 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
-import { filterSlotHolds, findSlotHold } from "../../../model/service/hold.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
+import { filterSlotLocks, findSlotLock } from "../../../model/service/slot-lock.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Slot } from "../index/slot.ts";
 import { noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
@@ -9,17 +9,17 @@ import { markAsUpdateStep } from "./restart.ts";
 import { isStopping } from "./stopping.ts";
 
 /**
- * Removes expired holds from the service's slots, and returns the updated service. A hold keeps a replica stopped
+ * Removes expired locks from the service's slots, and returns the updated service. A lock keeps a replica stopped
  * during a backup or volume move.
  */
-export function expireHolds(draft: Draft, service: Service, now: Instant): Service {
+export function expireSlotLocks(draft: Draft, service: Service, now: Instant): Service {
   if (service.holds === undefined) return service;
-  const next = filterSlotHolds(service, ({ until = never }) => until > now);
+  const next = filterSlotLocks(service, ({ until = never }) => until > now);
   draft.put("service", next);
   return next;
 }
 
-export function getNextHoldExpiry({ holds, removedAt }: Service): Instant {
+export function getNextLockExpiry({ holds, removedAt }: Service): Instant {
   if (holds === undefined || removedAt !== undefined) return never;
   return getMinimum(holds.map(({ until = never }) => until));
 }
@@ -36,9 +36,9 @@ export function isSuspended(slot: Slot): boolean {
  * Stops a slot's tasks while a backup or volume move needs them stopped, and restarts the slot afterwards. Returns
  * undefined for other slots.
  */
-export function reconcileHold(slot: Slot, service: ConfiguredService): ReconcileResult | undefined {
+export function reconcileLockedSlot(slot: Slot, service: ConfiguredService): ReconcileResult | undefined {
   const newest = slot.tasks.at(-1);
-  if (findSlotHold(service, slot.number) !== undefined) {
+  if (findSlotLock(service, slot.number) !== undefined) {
     if (newest === undefined || slot.wanted.length === 0) return noActions;
     return { actions: [{ kind: "held", task: newest }, ...setDesiredStates(slot.wanted, "shutdown")], wakeAt: never };
   }

@@ -1,33 +1,33 @@
 import { precondition } from "../../base/error.ts";
 import type { ServiceId } from "../../base/id.ts";
-import { findSlotHold, listReleasedServices, type SlotHold } from "../../model/service/hold.ts";
 import { getMode } from "../../model/service/service.ts";
+import { findSlotLock, listReleasedServices, type SlotLock } from "../../model/service/slot-lock.ts";
 import { isCommand } from "../../model/task/role.ts";
 import { isTerminal } from "../../model/task/task.ts";
 import { requireRow } from "../control/check.ts";
 import type { Draft } from "../store/draft.ts";
 
 /**
- * Keeps a slot stopped by placing a hold on it. The planner stops the slot's tasks, and starts no new task in the slot
- * until the hold is released or expires. An existing hold by the same owner is replaced. Throws PRECONDITION if another
- * owner holds the slot.
+ * Keeps a slot stopped by placing a lock on it. The planner stops the slot's tasks, and starts no new task in the slot
+ * until the lock is released or expires. An existing lock by the same owner is replaced. Throws PRECONDITION if another
+ * owner locks the slot.
  */
-export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
+export function lockSlot(draft: Draft, id: ServiceId, lock: SlotLock): void {
   const service = requireRow(draft, "service", id);
   const { Name, Mode } = service.spec;
   if (getMode(Mode).kind !== "replicated")
-    throw precondition(`service ${Name} cannot be stopped for ${hold.reason}, because it is not a replicated service`);
-  const current = findSlotHold(service, hold.slot);
-  if (current !== undefined && current.owner !== hold.owner)
-    throw precondition(`${Name}.${hold.slot} is stopped for ${current.reason}: retry when that has finished`);
-  // Check for a running release command first. Such a command uses the slot's volumes, and holding the slot would not
+    throw precondition(`service ${Name} cannot be stopped for ${lock.reason}, because it is not a replicated service`);
+  const current = findSlotLock(service, lock.slot);
+  if (current !== undefined && current.owner !== lock.owner)
+    throw precondition(`${Name}.${lock.slot} is stopped for ${current.reason}: retry when that has finished`);
+  // Check for a running release command first. Such a command uses the slot's volumes, and locking the slot would not
   // stop the command.
   const command = draft
     .tasksOfService(id)
     .find(
       (task) =>
         isCommand(task) &&
-        task.slot === hold.slot &&
+        task.slot === lock.slot &&
         task.desiredState !== "ready" &&
         task.neverStarted !== true &&
         !isTerminal(task),
@@ -36,7 +36,7 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
     const name = command.role.kind !== "run" ? "the release command" : `one-off task ${command.id}`;
     throw precondition(`${name} of service ${Name} is running: retry when it has finished`);
   }
-  draft.put("service", { ...service, holds: [...(service.holds ?? []).filter((other) => other !== current), hold] });
+  draft.put("service", { ...service, holds: [...(service.holds ?? []).filter((other) => other !== current), lock] });
 }
 
 /**

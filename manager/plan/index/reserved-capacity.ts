@@ -4,15 +4,15 @@ import type { Host } from "../../../scheduler/host.ts";
 import type { Demand } from "../../../scheduler/load.ts";
 
 /** Capacity on a node that is reserved for a replica's next task. */
-export interface CapacityHold {
+export interface CapacityReservation {
   readonly serviceId: ServiceId;
   readonly slot: number;
   readonly nodeId: NodeId;
   readonly demand: Demand;
 }
 
-/** Adds holds to the loads of their hosts, so that the scheduler's filters need not distinguish them from tasks. */
-export class HeldCapacity {
+/** Adds reservations to the loads of their hosts, so that the scheduler's filters need not distinguish them from tasks. */
+export class ReservedCapacity {
   readonly #fleet: Fleet;
   readonly #onHostChange: (host: Host) => void;
   #entries: readonly { readonly host: Host; readonly demand: Demand; readonly key: string }[] = [];
@@ -22,10 +22,10 @@ export class HeldCapacity {
     this.#onHostChange = onHostChange;
   }
 
-  /** Replaces all holds. */
-  set(holds: readonly CapacityHold[]): void {
+  /** Replaces all reservations. */
+  set(reservations: readonly CapacityReservation[]): void {
     const before = this.#entries;
-    const after = holds.flatMap(({ nodeId, demand }) => {
+    const after = reservations.flatMap(({ nodeId, demand }) => {
       const host = this.#fleet.get(nodeId);
       return host === undefined
         ? []
@@ -38,7 +38,7 @@ export class HeldCapacity {
     for (const { host } of [...before, ...after]) this.#onHostChange(host);
   }
 
-  /** Runs `place` as if there were no holds. */
+  /** Runs `place` as if there were no reservations. */
   ignore<Result>(place: () => Result): Result {
     this.#count(-1);
     try {
@@ -49,6 +49,6 @@ export class HeldCapacity {
   }
 
   #count(by: 1 | -1): void {
-    for (const { host, demand } of this.#entries) host.load.hold(demand, by);
+    for (const { host, demand } of this.#entries) host.load.reserve(demand, by);
   }
 }
