@@ -2,7 +2,6 @@ import { applyPatch, createPatch } from "diff";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { getStackPath as getApiPath } from "../../../../client/stack/revisions.ts";
-import type { StackRevisionSummary } from "../../../../model/stack/api.ts";
 import { Callout } from "../components/resource/callout.tsx";
 import { describeAction } from "../components/stack/revision-text.tsx";
 import { useCluster } from "../data/live.ts";
@@ -15,8 +14,8 @@ import { type Draft, listServiceRevisions, type ServiceRevisions } from "./draft
 export function useConcurrentChanges(stack: string, { origin }: Draft): string {
   const current = listServiceRevisions(useCluster()).filter(([name]) => name === stack);
   // A stack without a name has no revisions either.
-  const path = `${getApiPath(stack || "-")}/revisions`;
-  const { data: history = [] } = useFetch<readonly StackRevisionSummary[]>(path, current.join());
+  const path = `${getApiPath(stack || "-")}/revisions` as const;
+  const { data: history = [] } = useFetch(path, current.join());
   if (origin === undefined) return "";
   const newer = history.findLast(
     ({ Kind, Number: number }) => Kind === "deploy" && number > (origin.revision ?? number),

@@ -1,7 +1,6 @@
 import { type ReactNode, useMemo } from "react";
 import { compareRevisions } from "../../../../client/stack/changes.ts";
 import { getStackPath } from "../../../../client/stack/revisions.ts";
-import type { StackRevisionSpecs } from "../../../../model/stack/api.ts";
 import { LoadingOrError } from "../components/common.tsx";
 import { useFetch } from "../data/use-fetch.ts";
 import { Plan } from "./plan.tsx";
@@ -15,8 +14,8 @@ interface RevisionDiffProps {
 
 /** Shows the differences between two stored revisions. */
 export function RevisionDiff({ stack, from, to }: RevisionDiffProps): ReactNode {
-  const before = useFetch<StackRevisionSpecs>(`${getStackPath(stack)}/revisions/${from}/specs`);
-  const after = useFetch<StackRevisionSpecs>(`${getStackPath(stack)}/revisions/${to}/specs`);
+  const before = useFetch(`${getStackPath(stack)}/revisions/${from}/specs`);
+  const after = useFetch(`${getStackPath(stack)}/revisions/${to}/specs`);
   const changes = useMemo(
     () => before.data && after.data && compareRevisions(before.data, after.data),
     [before.data, after.data],

@@ -1,5 +1,6 @@
 import { wait } from "../../../../base/io/wait.ts";
 import { sendThroughGate } from "../../../../client/api/gate.ts";
+import type { ResponseOf } from "../../../../model/api/route-types.ts";
 import type { Loss } from "../../../../model/cluster/loss.ts";
 import { confirmLosses } from "./gate.ts";
 import { getAuthHeaders } from "./session.ts";
@@ -50,7 +51,14 @@ export function hasAppliedChanges(signal: AbortSignal): boolean {
  * unavailable, writes are retried with the same idempotency key so that they are applied only once. The signal aborts
  * the request in flight and all retries. If a write would cause a loss, a dialog asks the user first.
  */
-export function callApi<ResponseBody>(path: string, options?: ReadOptions | CancellableOptions): Promise<ResponseBody>;
+export function callApi<Body, const Path extends string = string>(
+  path: Path,
+  options?: ReadOptions,
+): Promise<ResponseOf<"GET", Path, Body>>;
+export function callApi<Body, const Path extends string = string, const Method extends string = string>(
+  path: Path,
+  options: CancellableOptions & { readonly method?: Method },
+): Promise<ResponseOf<Method, Path, Body>>;
 export function callApi<ResponseBody>(path: EnginePath, options: RequestOptions): Promise<ResponseBody>;
 export function callApi<ResponseBody>(path: string, options: RequestOptions = {}): Promise<ResponseBody> {
   const { signal } = options;

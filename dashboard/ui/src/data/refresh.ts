@@ -1,4 +1,5 @@
 import { useState, useSyncExternalStore } from "react";
+import type { ResponseOf } from "../../../../model/api/route-types.ts";
 import { callApi, type RequestOptions } from "./api.ts";
 import { toSentence } from "./error-text.ts";
 import { setNotice } from "./notice.ts";
@@ -48,13 +49,13 @@ interface RefreshOptions<Data> {
 
 const [activeIntervalMs, idleIntervalMs] = [1_000, 5_000];
 
-export function useRefreshingFetch<Data>(
-  path: string,
-  { version = "", isActive }: RefreshOptions<Data> = {},
-): FetchState<Data> {
+export function useRefreshingFetch<Body, const Path extends string = string>(
+  path: Path,
+  { version = "", isActive }: RefreshOptions<ResponseOf<"GET", Path, Body>> = {},
+): FetchState<ResponseOf<"GET", Path, Body>> {
   const changes = useSyncExternalStore(subscribe, () => changeCount);
   const [intervalMs, setIntervalMs] = useState(idleIntervalMs);
-  const state = usePolling<Data>(path, `${changes} ${version}`, intervalMs);
+  const state = usePolling<Body, Path>(path, `${changes} ${version}`, intervalMs);
   const desiredIntervalMs =
     state.data !== undefined && isActive?.(state.data) === true ? activeIntervalMs : idleIntervalMs;
   if (desiredIntervalMs !== intervalMs) setIntervalMs(desiredIntervalMs);

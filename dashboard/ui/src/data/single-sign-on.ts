@@ -4,7 +4,7 @@ import {
   generateSessionToken,
   loginPath,
 } from "../../../../client/authorization.ts";
-import type { AuthorizationEndpoint, LoginRequest } from "../../../../model/api/login.ts";
+import type { LoginRequest } from "../../../../model/api/login.ts";
 import { callApi } from "./api.ts";
 import { signIn } from "./session.ts";
 
@@ -32,7 +32,7 @@ export interface SignInChoice {
 
 /** Navigates to the provider. */
 export async function startSingleSignOn({ grant, switchesAccount = false }: SignInChoice): Promise<void> {
-  const endpoint = await callApi<AuthorizationEndpoint>(`${loginPath}/authorization`);
+  const endpoint = await callApi(`${loginPath}/authorization`);
   const { url, checks } = await createAuthorizationRequest(endpoint.URL, `${location.origin}${callbackPath}`);
   const pending: PendingSignIn = { checks, returnTo: location.href, grant };
   sessionStorage.setItem(storageKey, JSON.stringify(pending));

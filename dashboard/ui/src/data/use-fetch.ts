@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "react";
+import type { ResponseOf } from "../../../../model/api/route-types.ts";
 import { ApiResponseError, callApi } from "./api.ts";
 import { describeError } from "./error-text.ts";
 import { useClusterSelector } from "./live.ts";
@@ -21,7 +22,11 @@ interface CompletedFetch<Data> extends FetchState<Data> {
  * Fetches a path, and refetches when `version` changes. The previous response is kept until the next one arrives, and
  * only one request is in flight at a time.
  */
-export function useFetch<Data>(path: string, version: unknown = ""): FetchState<Data> {
+export function useFetch<Body, const Path extends string = string>(
+  path: Path,
+  version: unknown = "",
+): FetchState<ResponseOf<"GET", Path, Body>> {
+  type Data = ResponseOf<"GET", Path, Body>;
   const [done, setDone] = useState<CompletedFetch<Data>>({ path: "", version, data: undefined, error: "" });
   const pendingPath = useRef<string>(undefined);
   const isConnected = useClusterSelector(
@@ -44,7 +49,7 @@ export function useFetch<Data>(path: string, version: unknown = ""): FetchState<
         return { path, version, data, error: "", ...result };
       });
     };
-    callApi<Data>(path).then(
+    callApi<Body, Path>(path).then(
       (data) => finish({ data }),
       (error: unknown) =>
         finish({

@@ -1,15 +1,16 @@
 import { useEffect, useState } from "react";
+import type { ResponseOf } from "../../../../model/api/route-types.ts";
 import { type FetchState, useFetch } from "./use-fetch.ts";
 
 /** Nodes sample usage once a minute. */
 const usageIntervalMs = 20_000;
 
 /** Like `useFetch`, but also refetches periodically while the page is visible. */
-export function usePolling<ResponseBody>(
-  path: string,
+export function usePolling<Body, const Path extends string = string>(
+  path: Path,
   version = "",
   pollIntervalMs = usageIntervalMs,
-): FetchState<ResponseBody> {
+): FetchState<ResponseOf<"GET", Path, Body>> {
   const [round, setRound] = useState(0);
   useEffect(() => {
     const next = (): void => {

@@ -24,7 +24,7 @@ const roleDescriptions = {
 
 /** Shows the user's own permissions. Admins also see all grants and sessions. */
 export function AccessPage(): ReactNode {
-  const { data: user, error } = useFetch<Whoami>(`${accessPath}/whoami`);
+  const { data: user, error } = useFetch(`${accessPath}/whoami`);
   return (
     <>
       {user === undefined && <LoadingOrError error={error} />}
@@ -58,8 +58,8 @@ function Grants({ user }: { readonly user: Whoami }): ReactNode {
   const [isGranting, setGranting] = useState(false);
   const latest = useEvents().find(({ Type }) => Type === "grant");
   const version = `${latest?.timeNano} ${granted?.token}`;
-  const grants = useRefreshingFetch<readonly Grant[]>(accessPath, { version });
-  const sessions = useRefreshingFetch<readonly Grant[]>(`${accessPath}?sessions=1`, { version });
+  const grants = useRefreshingFetch(accessPath, { version });
+  const sessions = useRefreshingFetch(`${accessPath}?sessions=1`, { version });
   const isListed = grants.data?.some(({ Name }) => Name === granted?.name) === true;
   // Drop the token once its grant was revoked.
   if (granted !== undefined && !isListed && !grants.isRefreshing && grants.error === "") setGranted(undefined);

@@ -1,6 +1,5 @@
 import { History } from "lucide-react";
 import type { ReactNode } from "react";
-import type { AuditedChange } from "../../../../model/api/responses.ts";
 import { ActivityList } from "../components/activity/activity-list.tsx";
 import { convertAuditEntry, convertEvent } from "../components/activity/entries.ts";
 import { LoadingOrError } from "../components/common.tsx";
@@ -40,7 +39,7 @@ export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
 function AuditLog({ events }: { readonly events: readonly SwarmEvent[] }): ReactNode {
   // Refetch the audit log after each event that a user caused. Also poll, because rejected requests emit no event.
   const version = String(events.find(({ Actor }) => "by" in Actor.Attributes)?.timeNano);
-  const { data, error } = usePolling<readonly AuditedChange[]>("/skein/v1/audit", version);
+  const { data, error } = usePolling("/skein/v1/audit", version);
   if (data === undefined) return <LoadingOrError error={error} />;
   const empty = (
     <EmptyState icon={History} title="No audit log entries yet">

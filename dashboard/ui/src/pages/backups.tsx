@@ -1,7 +1,6 @@
 import { DatabaseBackup, TriangleAlert } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { VolumeCopy } from "../../../../model/api/volume-responses.ts";
-import type { BackupStatus, RunSummary, TargetSummary } from "../../../../model/backup/api.ts";
+import type { RunSummary } from "../../../../model/backup/api.ts";
 import { Action } from "../components/action.tsx";
 import { RemovedServiceBackups, useRemovedServiceRuns } from "../components/backup/removed-service.tsx";
 import { getRunsVersion, RunTable, useRuns } from "../components/backup/runs.tsx";
@@ -34,9 +33,9 @@ export function BackupsPage(): ReactNode {
 function Backups(): ReactNode {
   const runs = useRuns();
   const version = getRunsVersion(runs.data);
-  const targets = useRefreshingFetch<readonly TargetSummary[]>(`${backupsPath}/targets`);
-  const statuses = useRefreshingFetch<readonly BackupStatus[]>(backupsPath, { version });
-  const copies = useFetch<readonly VolumeCopy[]>(volumesPath, version);
+  const targets = useRefreshingFetch(`${backupsPath}/targets`);
+  const statuses = useRefreshingFetch(backupsPath, { version });
+  const copies = useFetch(volumesPath, version);
   const isAdmin = usePermission("admin");
   const errors = [targets.error, statuses.error, runs.error, copies.error];
   if (targets.data === undefined || statuses.data === undefined || runs.data === undefined)

@@ -1,6 +1,5 @@
 import { type ReactNode, useMemo } from "react";
 import type { Service } from "../../../../model/api/responses.ts";
-import type { ImageSummary } from "../../../../model/image/api.ts";
 import { LoadingOrError } from "../components/common.tsx";
 import { PruneImages } from "../components/image/image-actions.tsx";
 import { ServiceImageTable, StoredImageTable } from "../components/image/image-tables.tsx";
@@ -15,7 +14,7 @@ export function ImagesPage(): ReactNode {
   const version = useClusterSelector(({ tables }) =>
     [...tables.service.values()].map(({ id, revision, image }) => id + revision + image).join(),
   );
-  const storedImages = useRefreshingFetch<readonly ImageSummary[]>(imagesPath, { version });
+  const storedImages = useRefreshingFetch(imagesPath, { version });
   // Fetch the services from the API, because the live stream omits the image digests.
   const services = useFetch<readonly Service[]>("/services", version);
   const serviceImages = useMemo(() => services.data && listServiceImages(services.data), [services.data]);

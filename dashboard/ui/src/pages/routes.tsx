@@ -1,6 +1,5 @@
 import { Globe } from "lucide-react";
 import type { ReactNode } from "react";
-import type { RouteSummary } from "../../../../model/api/route-responses.ts";
 import { LoadingOrError } from "../components/common.tsx";
 import { CertificateCard } from "../components/route/certificates.tsx";
 import { IngressCard } from "../components/route/ingress-settings.tsx";
@@ -39,7 +38,7 @@ export function RoutesPage(): ReactNode {
 }
 
 function RoutesAndCertificates(): ReactNode {
-  const { data, error } = useRefreshingFetch<readonly RouteSummary[]>("/skein/v1/routes", {
+  const { data, error } = useRefreshingFetch("/skein/v1/routes", {
     version: useProblemsVersion(),
   });
   if (data === undefined) return <LoadingOrError error={error} />;

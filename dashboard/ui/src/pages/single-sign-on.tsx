@@ -1,6 +1,5 @@
 import { type ReactNode, useEffect, useState } from "react";
 import { loginPath } from "../../../../client/authorization.ts";
-import type { LoginOptions } from "../../../../model/api/login.ts";
 import { callApi } from "../data/api.ts";
 import { describeError, toSentence } from "../data/error-text.ts";
 import {
@@ -22,7 +21,7 @@ export function SingleSignOn(): ReactNode {
   const [failure, setFailure] = useState<SignInFailure>();
   useEffect(() => {
     // The token form must remain usable if this request fails.
-    callApi<LoginOptions>(loginPath).then(
+    callApi(loginPath).then(
       ({ Issuer }) => setIssuer(Issuer),
       () => undefined,
     );

@@ -2,7 +2,6 @@ import { Layers, Rocket } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { mayBePreview, previewsPath, sortWithPreviews } from "../../../../client/stack/previews.ts";
-import type { PreviewSummary } from "../../../../model/stack/preview.ts";
 import { LoadingOrError, StackLink } from "../components/common.tsx";
 import { PreviewExpiry } from "../components/stack/previews.tsx";
 import { formatTaskCount, LastChange, StackEndpoints, StackHealth } from "../components/stack/summary.tsx";
@@ -29,7 +28,7 @@ export function StacksPage(): ReactNode {
   const allRows = getServiceRows(cluster);
   const routes = useRoutes(allRows);
   const stacks = getStackNames(cluster);
-  const { data, error } = usePolling<readonly PreviewSummary[]>(previewsPath, stacks.join());
+  const { data, error } = usePolling(previewsPath, stacks.join());
   const mayDeploy = usePermission("deploy");
   // A preview must not look like an ordinary stack, because its data expires.
   if (data === undefined && error === "" && stacks.some(mayBePreview)) return <LoadingOrError />;

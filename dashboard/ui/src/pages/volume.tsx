@@ -1,6 +1,4 @@
 import { type ReactNode, useState } from "react";
-import type { VolumeCopy } from "../../../../model/api/volume-responses.ts";
-import type { BackupStatus } from "../../../../model/backup/api.ts";
 import { RemovedServiceBackups, useRemovedServiceRuns } from "../components/backup/removed-service.tsx";
 import { useRuns } from "../components/backup/runs.tsx";
 import { backupsPath } from "../components/backup/status.tsx";
@@ -34,8 +32,8 @@ export function VolumePage({
   );
   // Poll the volume list rather than the endpoint for a single volume, which would make the nodes measure its size each
   // time.
-  const all = useRefreshingFetch<readonly VolumeCopy[]>(volumesPath, { version });
-  const statuses = useFetch<readonly BackupStatus[]>(backupsPath, name);
+  const all = useRefreshingFetch(volumesPath, { version });
+  const statuses = useFetch(backupsPath, name);
   if (all.data === undefined || statuses.data === undefined)
     return <LoadingOrError error={all.error || statuses.error} />;
   const [first, ...rest] = all.data.filter(({ Name }) => Name === name).sort(compareCopies);

@@ -119,7 +119,7 @@ function useGrants(): readonly Grant[] {
   const [grants, setGrants] = useState<readonly Grant[]>([]);
   const isAdmin = useRole("admin");
   useEffect(() => {
-    if (isAdmin) callApi<readonly Grant[]>("/skein/v1/access").then(setGrants, () => undefined);
+    if (isAdmin) callApi("/skein/v1/access").then(setGrants, () => undefined);
   }, [isAdmin]);
   return grants;
 }

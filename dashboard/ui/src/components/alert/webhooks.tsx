@@ -16,7 +16,7 @@ const pollIntervalMs = 5_000;
 /** Lists and manages the alert webhooks. Requires the admin role. */
 export function Webhooks(): ReactNode {
   const [changeCount, setChangeCount] = useState(0);
-  const { data, error } = usePolling<readonly Alert[]>("/skein/v1/alerts", `${changeCount}`, pollIntervalMs);
+  const { data, error } = usePolling("/skein/v1/alerts", `${changeCount}`, pollIntervalMs);
   const refresh = (): void => setChangeCount((before) => before + 1);
   const add = (
     <DialogButton
@@ -54,8 +54,8 @@ function Webhook({ alert, onChanged }: { readonly alert: Alert; readonly onChang
   const name = `the webhook at ${host} (${getFormatName(Format)}, ID ${shortId})`;
   const test = async (signal: AbortSignal): Promise<void> => {
     setTestDelivered(false);
-    const path = `/skein/v1/alerts/${ID}/test`;
-    const result = await callApi<Pick<Alert, "Arrives" | "Error">>(path, { method: "POST", signal });
+    const path = `/skein/v1/alerts/${ID}/test` as const;
+    const result = await callApi(path, { method: "POST", signal });
     if (!result.Arrives) throw new Error(`The test message was not delivered: ${result.Error}`);
     setTestDelivered(true);
     onChanged();

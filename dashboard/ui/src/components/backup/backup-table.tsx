@@ -22,7 +22,7 @@ import { backupsPath } from "./status.tsx";
  */
 export function useBackups(service: string, target: string | undefined, version: string): FetchState<BackupList> {
   const query = new URLSearchParams({ service, warnings: "true", ...(target ? { target } : { points: "true" }) });
-  return useFetch<BackupList>(`${backupsPath}/snapshots?${query.toString()}`, version);
+  return useFetch(`${backupsPath}/snapshots?${query.toString()}`, version);
 }
 
 export interface RestoreOptions {

@@ -50,7 +50,7 @@ export function RestoreDialog({
   const backup = backups.find(({ ID }) => ID === backupId);
   const slot = backup && getBackupSlot(service, backup);
   const from = backup?.Service === service.name ? undefined : backup?.Service;
-  const path = `/skein/v1/services/${service.id}/${kind}`;
+  const path = `/skein/v1/services/${service.id}/${kind}` as const;
   const request: RunRequest = {
     Backup: backupId,
     ...(from !== undefined && { From: from }),
@@ -213,12 +213,15 @@ function RestoreEffects({
 }
 
 /** Sends the restore request as a dry run and returns the plan. Never returns a stale plan from an earlier request. */
-function useDryRun(path: string, request: RunRequest): FetchState<RunResponse> {
+function useDryRun(
+  path: `/skein/v1/services/${string}/${"restore" | "recover"}`,
+  request: RunRequest,
+): FetchState<RunResponse> {
   const key = JSON.stringify({ ...request, DryRun: true });
   const [result, setResult] = useState<FetchState<RunResponse> & { readonly key: string }>();
   useEffect(() => {
     const controller = new AbortController();
-    callApi<RunResponse>(path, { method: "POST", body: JSON.parse(key), signal: controller.signal }).then(
+    callApi(path, { method: "POST", body: JSON.parse(key), signal: controller.signal }).then(
       (data) => controller.signal.aborted || setResult({ key, data, error: "" }),
       (error: unknown) => controller.signal.aborted || setResult({ key, data: undefined, error: describeError(error) }),
     );

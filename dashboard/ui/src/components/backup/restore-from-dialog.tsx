@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import type { LiveService } from "../../../../../model/api/live.ts";
-import type { BackupList, BackupSummary } from "../../../../../model/backup/api.ts";
+import type { BackupSummary } from "../../../../../model/backup/api.ts";
 import { callApi } from "../../data/api.ts";
 import { describeError, toSentence } from "../../data/error-text.ts";
 import { CommandLine } from "../common.tsx";
@@ -30,7 +30,7 @@ export function RestoreFromDialog({ service, target, getKind, onClose }: Restore
     setResult({ isBusy: true });
     try {
       const query = new URLSearchParams({ service: name.trim(), target, warnings: "true" });
-      const reply = await callApi<BackupList>(`${backupsPath}/snapshots?${query.toString()}`);
+      const reply = await callApi(`${backupsPath}/snapshots?${query.toString()}`);
       const { Backups: backups, Warnings: warnings } = reply;
       const reason = warnings[0] ?? `Target ${target} has no backups of ${name}.`;
       setResult(backups.length > 0 ? { backups, warnings } : { error: toSentence(reason) });

@@ -28,8 +28,8 @@ function isUnfinished({ State }: RunSummary): boolean {
 
 /** Polls the recent runs of one service, or of the whole cluster, newest first. */
 export function useRuns(serviceId?: string): FetchState<readonly RunSummary[]> {
-  const query = serviceId === undefined ? "" : `?service=${serviceId}`;
-  return useRefreshingFetch<readonly RunSummary[]>(`${backupsPath}/runs${query}`, {
+  const query = serviceId === undefined ? "" : (`?service=${serviceId}` as const);
+  return useRefreshingFetch(`${backupsPath}/runs${query}`, {
     isActive: (runs) => runs.some(isUnfinished),
   });
 }

@@ -2,7 +2,7 @@ import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { Service } from "../../../../../model/api/responses.ts";
-import type { BackupMode, TargetSummary } from "../../../../../model/backup/api.ts";
+import type { BackupMode } from "../../../../../model/backup/api.ts";
 import { dumpPresets } from "../../../../../model/backup/dump-presets.ts";
 import { backupLabel } from "../../../../../model/labels/features/backups.ts";
 import { useFetch } from "../../data/use-fetch.ts";
@@ -35,7 +35,7 @@ export function BackupSettingsDialog({
   readonly onClose: () => void;
 }): ReactNode {
   const { data: inspected, error } = useFetch<Service>(`/services/${service.id}`);
-  const targets = useFetch<readonly TargetSummary[]>(`${backupsPath}/targets`);
+  const targets = useFetch(`${backupsPath}/targets`);
   const [edits, setEdits] = useState<Partial<BackupSettings>>({});
   const labels = inspected?.Spec.Labels ?? {};
   const names = targets.data?.map(({ Name }) => Name) ?? [];

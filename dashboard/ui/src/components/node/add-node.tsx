@@ -134,7 +134,7 @@ function CreateTokenAction(props: {
   const flags = [...(hours === "" ? [] : [`--expires ${hours}h`]), ...formatLabelFlags(Labels)];
   const run = async (signal: AbortSignal): Promise<void> => {
     const body = { Role: role, Labels, ...(hours !== "" && { ExpiresIn: Number(hours) * 3_600 }) };
-    const token = await callApi<JoinTokenResponse>("/skein/v1/join-tokens", { method: "POST", body, signal });
+    const token = await callApi("/skein/v1/join-tokens", { method: "POST", body, signal });
     onCreated({ ...token, labels: Object.entries(Labels).map(([key, value]) => `${key}=${value}`) });
   };
   return (

@@ -50,6 +50,6 @@ const Card = memo(function Card({ node, usage, tasks = noTasks }: CardProps): Re
 
 /** Returns the current usage by node ID. The map is empty after a failed request, so that no stale usage is shown. */
 export function useNodeUsage(): ReadonlyMap<string, NodeUsageSummary> {
-  const { data = [], error } = usePolling<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
+  const { data = [], error } = usePolling("/skein/v1/usage/nodes");
   return new Map(error === "" ? data.map((usage) => [usage.id, usage]) : []);
 }

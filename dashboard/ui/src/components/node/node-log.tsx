@@ -1,6 +1,5 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import type { LiveNode } from "../../../../../model/api/live.ts";
-import type { NodeLogResponse } from "../../../../../model/api/log-responses.ts";
 import { usePermission } from "../../data/permission.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { CommandLine } from "../common.tsx";
@@ -27,7 +26,7 @@ export function NodeLog({ node }: { readonly node: LiveNode }): ReactNode {
 }
 
 function NodeLogLines({ node, version }: { readonly node: LiveNode; readonly version: number }): ReactNode {
-  const { data, error } = useFetch<NodeLogResponse>(`/skein/v1/nodes/${node.id}/logs?tail=${maxLines}`, version);
+  const { data, error } = useFetch(`/skein/v1/nodes/${node.id}/logs?tail=${maxLines}`, version);
   const ref = useRef<HTMLPreElement>(null);
   useEffect(() => {
     if (data !== undefined) ref.current?.scrollTo(0, ref.current.scrollHeight);

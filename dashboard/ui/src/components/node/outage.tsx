@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import type { LiveNode } from "../../../../../model/api/live.ts";
-import type { Outage as OutageResponse, ServiceOutage } from "../../../../../model/api/responses.ts";
+import type { ServiceOutage } from "../../../../../model/api/responses.ts";
 import { useCluster } from "../../data/live.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { CommandLine } from "../common.tsx";
@@ -29,7 +29,7 @@ export function OutageImpact({
   readonly isDrain?: boolean;
 }): ReactNode {
   const { tables } = useCluster();
-  const { data, error } = useFetch<OutageResponse>(`/skein/v1/nodes/${id}/outage?drain=${isDrain}`);
+  const { data, error } = useFetch(`/skein/v1/nodes/${id}/outage?drain=${isDrain}`);
   if (error !== "") return <p className="error">{error}</p>;
   if (data === undefined) return <p className="soft">Simulating…</p>;
   if (isDrain && data.Drain !== true)

@@ -1,7 +1,6 @@
 import { Boxes, Cpu, HardDrive, HeartPulse, type LucideIcon, MemoryStick, Server } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import type { NodeUsageSummary } from "../../../../../model/usage/usage.ts";
 import { getClusterHealth, isJob, type ServiceRow } from "../../data/derive.ts";
 import type { Cluster } from "../../data/live.ts";
 import { usePolling } from "../../data/use-polling.ts";
@@ -101,7 +100,7 @@ const resources = [
 ] as const;
 
 function UsageTiles({ cluster }: { readonly cluster: Cluster }): ReactNode {
-  const { data = [], error } = usePolling<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
+  const { data = [], error } = usePolling("/skein/v1/usage/nodes");
   // Include only nodes that have reported their usage. Otherwise, the other nodes' capacity would appear to be unused.
   const samples = (error === "" ? data : []).flatMap((usage) => {
     const node = cluster.tables.node.get(usage.id);

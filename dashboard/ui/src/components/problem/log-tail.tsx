@@ -1,7 +1,6 @@
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
 import { getErrorMessage } from "../../../../../base/error.ts";
-import type { HealthOutputResponse } from "../../../../../model/api/log-responses.ts";
 import { failureLogLines } from "../../../../../model/shared/failure-log.ts";
 import { ApiResponseError } from "../../data/api.ts";
 import { type LogLine, readLogs } from "../../data/log-stream.ts";
@@ -25,7 +24,7 @@ export function LogTail({ task }: { readonly task: string }): ReactNode {
 }
 
 function HealthOutput({ task }: { readonly task: string }): ReactNode {
-  const { data, error, isNotFound } = useFetch<HealthOutputResponse>(`/skein/v1/tasks/${task}/health`);
+  const { data, error, isNotFound } = useFetch(`/skein/v1/tasks/${task}/health`);
   if (error !== "" && isNotFound !== true)
     return <p className="soft">Failed to read the health check output: {error}</p>;
   if (!data?.Output) return undefined;

@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { LiveNetwork } from "../../../../../model/api/live.ts";
 import type { Network } from "../../../../../model/api/responses.ts";
-import { type EncryptionStatus, requestsEncryption } from "../../../../../model/network/encryption.ts";
+import { requestsEncryption } from "../../../../../model/network/encryption.ts";
 import { useCluster } from "../../data/live.ts";
 import { getResourcePath } from "../../data/navigation.ts";
 import { useFetch } from "../../data/use-fetch.ts";
@@ -74,7 +74,7 @@ export function NetworkPage({ id }: { readonly id: string }): ReactNode {
 
 function NetworkDetails({ row }: { readonly row: LiveNetwork }): ReactNode {
   const { data, error } = useFetch<Network>(`/networks/${row.id}`);
-  const { data: encryption } = useFetch<EncryptionStatus>("/skein/v1/encryption");
+  const { data: encryption } = useFetch("/skein/v1/encryption");
   const yesOrNo = (value: boolean): string => (value ? "yes" : "no");
   const options = omitAutomaticLabels(data?.Options ?? {});
   const extraDetails = data && {

@@ -20,8 +20,8 @@ const columns = {
 
 /** Shows a service's most recent HTTP requests, newest first. */
 export function AccessLog({ serviceId }: { readonly serviceId: string }): ReactNode {
-  const path = `/skein/v1/services/${serviceId}/access-log?tail=${tailLineCount}`;
-  const { data, error } = usePolling<AccessLogResponse>(path, "", pollIntervalMs);
+  const path = `/skein/v1/services/${serviceId}/access-log?tail=${tailLineCount}` as const;
+  const { data, error } = usePolling(path, "", pollIntervalMs);
   const [frozen, setFrozen] = useState<AccessLogResponse>();
   const displayedLog = frozen ?? data;
   if (displayedLog === undefined) return <LoadingOrError error={error} />;

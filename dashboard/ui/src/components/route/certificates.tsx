@@ -105,7 +105,7 @@ function getCertificateState({ NotAfter, Failure, tls }: CertificateRow, now: nu
 }
 
 function DownloadCa(): ReactNode {
-  const { data } = useFetch<{ readonly Certificate: string }>("/skein/v1/ingress/ca");
+  const { data } = useFetch("/skein/v1/ingress/ca");
   return (
     data !== undefined && (
       <button

@@ -32,7 +32,7 @@ type Edits = Readonly<Partial<Record<Setting, string>>>;
 
 /** Only admins can read these settings. */
 export function IngressCard(): ReactNode {
-  const { data, error } = useRefreshingFetch<IngressResponse>(path);
+  const { data, error } = useRefreshingFetch(path);
   const actions = (
     <>
       <SelectIngressNodes />

@@ -2,12 +2,7 @@ import { Pencil } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { listRouteOptions } from "../../../../../client/service/route-options.ts";
-import type {
-  RouteStatus,
-  RouteSummary,
-  RouteTraffic,
-  TrafficResponse,
-} from "../../../../../model/api/route-responses.ts";
+import type { RouteStatus, RouteSummary, RouteTraffic } from "../../../../../model/api/route-responses.ts";
 import { useClusterSelector } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
@@ -42,12 +37,9 @@ const columns = {
 
 /** Shows the routes of one service, or of all services. */
 export function RouteTable({ serviceId }: { readonly serviceId?: string }): ReactNode {
-  const filters = serviceId === undefined ? "" : `?filters=${encodeURIComponent(`{"service":["${serviceId}"]}`)}`;
-  const routes = usePolling<readonly RouteSummary[]>(
-    `/skein/v1/routes${filters}`,
-    useProblemsVersion(),
-    pollIntervalMs,
-  );
+  const filters =
+    serviceId === undefined ? "" : (`?filters=${encodeURIComponent(`{"service":["${serviceId}"]}`)}` as const);
+  const routes = usePolling(`/skein/v1/routes${filters}`, useProblemsVersion(), pollIntervalMs);
   if (routes.data === undefined) return <LoadingOrError error={routes.error} />;
   return (
     <div className="routes">
@@ -64,7 +56,7 @@ export function RouteList({
   readonly routes: readonly RouteSummary[];
   readonly error: string;
 }): ReactNode {
-  const traffic = usePolling<TrafficResponse>("/skein/v1/routes/traffic", "", pollIntervalMs);
+  const traffic = usePolling("/skein/v1/routes/traffic", "", pollIntervalMs);
   const trafficById = new Map(traffic.error === "" ? traffic.data?.Routes.map((item) => [item.ID, item]) : []);
   const warnings = new Set([error, traffic.error, ...(traffic.data?.Warnings ?? [])].filter(Boolean));
   return (

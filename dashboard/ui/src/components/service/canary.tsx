@@ -2,8 +2,8 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { formatDuration } from "../../../../../client/text/duration.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
-import type { Revision, Service, Task } from "../../../../../model/api/responses.ts";
-import type { AccessLogLine, AccessLogResponse } from "../../../../../model/api/route-responses.ts";
+import type { Service, Task } from "../../../../../model/api/responses.ts";
+import type { AccessLogLine } from "../../../../../model/api/route-responses.ts";
 import { type Canary, parseCanary } from "../../../../../model/release/canary.ts";
 import type { HoldPhase } from "../../../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../../../model/service/spec.ts";
@@ -95,11 +95,7 @@ const pollIntervalMs = 5_000;
 function RoutedComparison(props: ComparisonProps): ReactNode {
   const { id, update } = props.service;
   const query = `tail=${sampleSize}&since=${((update?.at ?? 0) / 1_000).toFixed(3)}`;
-  const { data, error } = usePolling<AccessLogResponse>(
-    `/skein/v1/services/${id}/access-log?${query}`,
-    "",
-    pollIntervalMs,
-  );
+  const { data, error } = usePolling(`/skein/v1/services/${id}/access-log?${query}`, "", pollIntervalMs);
   const warning = [error, ...(data?.Warnings ?? [])].filter(Boolean).join(". ");
   const requests = data?.Entries;
   return (
@@ -112,10 +108,7 @@ function RoutedComparison(props: ComparisonProps): ReactNode {
 
 function Versions(props: ComparisonProps & { readonly requests?: readonly AccessLogLine[] | undefined }): ReactNode {
   const { service, before, after, tasks, requests } = props;
-  const { data: history = [] } = useFetch<readonly Revision[]>(
-    `/skein/v1/services/${service.id}/history`,
-    service.revision,
-  );
+  const { data: history = [] } = useFetch(`/skein/v1/services/${service.id}/history`, service.revision);
   // Scaling the service during a canary update adds revisions, so several revisions can have the same task template.
   // Use the newest match.
   const findRevision = ({ TaskTemplate }: ServiceSpec): number | undefined =>

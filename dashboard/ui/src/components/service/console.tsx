@@ -91,7 +91,7 @@ async function runCommand(
   body: RunRequest,
   signal: AbortSignal,
 ): Promise<string> {
-  const { ID } = await callApi<{ ID: string }>(`/skein/v1/services/${serviceId}/run`, { method: "POST", body, signal });
+  const { ID } = await callApi(`/skein/v1/services/${serviceId}/run`, { method: "POST", body, signal });
   const socket = new WebSocket(`${location.origin.replace("http", "ws")}/terminal/run/${ID}`, getWebSocketProtocols());
   socket.binaryType = "arraybuffer";
   signal.addEventListener("abort", () => socket.close());

@@ -2,18 +2,10 @@ import type { ReactNode } from "react";
 import { useCluster } from "../../data/live.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 
-interface NodeEligibility {
-  readonly Hostname: string;
-  readonly Reasons: readonly string[] | null;
-}
-
 /** Lists the nodes that cannot run the service's next task, with the reasons. */
 export function PlacementExplanation({ id }: { readonly id: string }): ReactNode {
   const { problems } = useCluster();
-  const { data } = useFetch<{ readonly Nodes: readonly NodeEligibility[] }>(
-    `/skein/v1/services/${id}/explain`,
-    problems,
-  );
+  const { data } = useFetch(`/skein/v1/services/${id}/explain`, problems);
   const ineligibleNodes = data?.Nodes.filter(({ Reasons }) => (Reasons ?? []).length > 0) ?? [];
   if (ineligibleNodes.length === 0) return undefined;
   return (

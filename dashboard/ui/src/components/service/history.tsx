@@ -17,7 +17,7 @@ export function History({ service }: { readonly service: LiveService }): ReactNo
   // Also refetch when the update state changes. The revision number is not enough, because it stays the same when an
   // update pauses and is marked as failed, and an automatic rollback restores the earlier number.
   const version = [revision, update?.state, update?.hold, update?.at].join();
-  const { data, error } = useFetch<readonly Revision[]>(`/skein/v1/services/${id}/history`, version);
+  const { data, error } = useFetch(`/skein/v1/services/${id}/history`, version);
   if (data === undefined) return <LoadingOrError error={error} />;
   const revisions = data.toSorted((left, right) => right.Revision - left.Revision);
   return (

@@ -1,5 +1,4 @@
 import type { ReactNode } from "react";
-import type { ServiceOperation } from "../../../../../model/api/responses.ts";
 import type { ServiceRow } from "../../data/derive.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { Card } from "../ui/layout.tsx";
@@ -9,7 +8,7 @@ const pollIntervalMs = 3_000;
 
 /** Lists what the service is doing or waiting for. An update on its own is left to the update's panel. */
 export function Operations({ row: { service } }: { readonly row: ServiceRow }): ReactNode {
-  const { data = [] } = usePolling<readonly ServiceOperation[]>(
+  const { data = [] } = usePolling(
     `/skein/v1/services/${service.id}/operations`,
     String(service.updatedAt),
     pollIntervalMs,

@@ -33,7 +33,7 @@ function useRuns({ id, version }: RunsProps): FetchState<readonly JobRun[]> {
   const tasksVersion = useClusterSelector(({ tables }) =>
     getTasksVersion([...tables.task.values()].filter(({ service }) => service === id)),
   );
-  const { data, error } = useFetch<readonly JobRun[]>(`/skein/v1/services/${id}/runs`, `${version} ${tasksVersion}`);
+  const { data, error } = useFetch(`/skein/v1/services/${id}/runs`, `${version} ${tasksVersion}`);
   return { data: data?.toSorted((left, right) => Date.parse(right.Due) - Date.parse(left.Due)), error };
 }
 

@@ -15,7 +15,7 @@ import { Table } from "../table.tsx";
 /** Polls, because a deploy can renew a preview without changing any service. */
 export function usePreviews(): FetchState<readonly PreviewSummary[]> {
   const stacks = getStackNames(useCluster());
-  const { data, error } = usePolling<readonly PreviewSummary[]>(previewsPath, stacks.join());
+  const { data, error } = usePolling(previewsPath, stacks.join());
   return { data: data?.filter(({ Name }) => stacks.includes(Name)), error };
 }
 

@@ -46,7 +46,7 @@ type Takeover = NonNullable<StackComposeStatus["Takeover"]>;
 
 /** Returns the takeover of a Compose project until it is complete. */
 export function useTakeover(stack: string): Takeover | undefined {
-  const { data } = usePolling<StackComposeStatus>(`${getStackPath(stack)}/compose`, "", revisionPollIntervalMs);
+  const { data } = usePolling(`${getStackPath(stack)}/compose`, "", revisionPollIntervalMs);
   return data?.Takeover?.Phase === "done" ? undefined : data?.Takeover;
 }
 

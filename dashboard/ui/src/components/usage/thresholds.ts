@@ -36,8 +36,7 @@ export function useThresholds(
 function useDiskSize(nodeId: string | undefined): number {
   const [nodes, setNodes] = useState<readonly NodeUsageSummary[]>([]);
   useEffect(() => {
-    if (nodeId !== undefined)
-      callApi<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes").then(setNodes, () => undefined);
+    if (nodeId !== undefined) callApi("/skein/v1/usage/nodes").then(setNodes, () => undefined);
   }, [nodeId]);
   return nodes.find(({ id }) => id === nodeId)?.diskSize ?? 0;
 }

@@ -2,7 +2,7 @@ import { ChartLine } from "lucide-react";
 import { lazy, type ReactNode, Suspense } from "react";
 import { Link, useLocation, useSearch } from "wouter";
 import type { Resources } from "../../../../../model/service/spec.ts";
-import type { Span, UsageChart } from "../../../../../model/usage/usage.ts";
+import type { Span } from "../../../../../model/usage/usage.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { EmptyState } from "../ui/layout.tsx";
 import type { ChartKind } from "./chart.tsx";
@@ -50,7 +50,7 @@ interface UsageProps {
 export function Usage({ subject, id, resources, taskCount = 1 }: UsageProps): ReactNode {
   const [path] = useLocation();
   const span = new URLSearchParams(useSearch()).get("span") === "day" ? "day" : "hour";
-  const { data, error } = usePolling<UsageChart>(`/skein/v1/${subject}/${id}/usage?span=${span}`);
+  const { data, error } = usePolling(`/skein/v1/${subject}/${id}/usage?span=${span}`);
   const thresholds = useThresholds(subject === "nodes" ? id : undefined, resources, taskCount);
   const isEmpty = data?.steps.every((step) => step === null);
   const loadingMessage = <p className="empty">Loading…</p>;

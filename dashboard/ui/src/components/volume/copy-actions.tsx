@@ -180,7 +180,7 @@ const stopPollMs = 500;
 
 /** Resets all volumes of the member, so that it never starts with only some of them empty. */
 function ResetDialog({ copy, onClose }: { readonly copy: VolumeCopy; readonly onClose: () => void }): ReactNode {
-  const listPath = `${volumesPath}?node=${copy.NodeID}`;
+  const listPath = `${volumesPath}?node=${copy.NodeID}` as const;
   const { data, error } = useFetch<readonly VolumeCopy[]>(listPath);
   const taskIds = useState(() => copy.Tasks.map(({ ID }) => ID))[0];
   const volumes = data?.filter(

@@ -12,7 +12,7 @@ import { NumberField, SelectField } from "../ui/form.tsx";
 import { Banner, formatCommand } from "./shared.tsx";
 import { isOutdatedCopy } from "./volumes.ts";
 
-export function getMovePath({ id }: LiveService): string {
+export function getMovePath({ id }: LiveService): `/skein/v1/services/${string}/move` {
   return `/skein/v1/services/${id}/move`;
 }
 

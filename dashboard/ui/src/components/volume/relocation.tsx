@@ -22,8 +22,8 @@ export function useRelocation(
   version: string,
 ): { readonly isLoading: boolean; readonly relocation: Relocation | undefined } {
   const options = { version, isActive: isUnfinished };
-  const move = useRefreshingFetch<ServiceMove>(getMovePath(service), options);
-  const failover = useRefreshingFetch<ServiceFailover>(`/skein/v1/services/${service.id}/failover`, options);
+  const move = useRefreshingFetch(getMovePath(service), options);
+  const failover = useRefreshingFetch(`/skein/v1/services/${service.id}/failover`, options);
   const isLoading = [move, failover].some(({ data, error }) => data === undefined && error === "");
   const candidates: readonly Relocation[] = [
     ...(failover.data === undefined || failover.isNotFound ? [] : [{ kind: "failover", ...failover.data } as const]),

@@ -40,7 +40,7 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
   const copiesVersion = copies.map((copy) => `${getCopyKey(copy)} ${copy.State}`).join();
   const { relocation, isLoading } = useRelocation(service, copiesVersion);
   const version = getRunsVersion(runs.data);
-  const polledStatuses = useRefreshingFetch<readonly BackupStatus[]>(backupsPath, { version });
+  const polledStatuses = useRefreshingFetch(backupsPath, { version });
   const statuses = polledStatuses.data ?? initialStatuses;
   const status = findBackupStatus({ Name, Services: [service.name] }, statuses);
   const sources = copies.filter(isCurrentCopy);

@@ -3,7 +3,6 @@ import type { ReactNode } from "react";
 import { describeSelection, getFailoverPath } from "../../../../../client/standby.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { StandbyCopy } from "../../../../../model/api/standby-responses.ts";
-import type { StandbyStatus } from "../../../../../model/api/volume-responses.ts";
 import { getStorageName } from "../../../../../model/shared/standby-storage.ts";
 import { toSentence } from "../../data/error-text.ts";
 import { useService } from "../../data/lookup.ts";
@@ -24,7 +23,7 @@ export interface StandbyVolume extends StandbyCopy {
 }
 
 export function useStandbyVolumes(version = ""): FetchState<readonly StandbyVolume[]> {
-  const state = useRefreshingFetch<readonly StandbyCopy[]>(path, { version });
+  const state = useRefreshingFetch(path, { version });
   const data = state.data
     ?.filter(({ Kind }) => Kind !== "snapshot")
     .flatMap((copy) => copy.Volumes.map(({ Name }) => ({ ...copy, Name })));
@@ -80,9 +79,7 @@ function UseKeptCopyDialog(props: {
   readonly onClose: () => void;
 }): ReactNode {
   const { copy, service, onClose } = props;
-  const { data, error } = useFetch<readonly StandbyStatus[]>(
-    `/skein/v1/standbys?service=${service.id}&copy=${copy.ID}`,
-  );
+  const { data, error } = useFetch(`/skein/v1/standbys?service=${service.id}&copy=${copy.ID}`);
   const status = data?.[0];
   return (
     <ActionDialog

@@ -24,7 +24,7 @@ import { getCopyKey } from "./volumes.ts";
 /** Refetches when the volume's copies change, so that the card never contradicts the rest of the page. */
 export function useStandbys(service: LiveService, copies: Copies): FetchState<readonly StandbyStatus[]> {
   const version = copies.map((copy) => `${getCopyKey(copy)} ${copy.Availability} ${copy.Stale}`).join();
-  const state = useRefreshingFetch<readonly StandbyStatus[]>(`/skein/v1/standbys?service=${service.id}`, { version });
+  const state = useRefreshingFetch(`/skein/v1/standbys?service=${service.id}`, { version });
   return { ...state, data: state.data?.filter(({ Volumes }) => Volumes.includes(copies[0].Name)) };
 }
 

@@ -2,7 +2,7 @@ import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { isCurrentCopy } from "../../../../../client/volume.ts";
-import type { VolumeCopy, VolumeDetails } from "../../../../../model/api/volume-responses.ts";
+import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import { toSentence } from "../../data/error-text.ts";
 import { getVolumePath } from "../../data/navigation.ts";
 import { usePolling } from "../../data/use-polling.ts";
@@ -45,7 +45,7 @@ interface VolumeSummaryProps {
 export function VolumeSummary({ copies: listed, version = "", lastBackup, children }: VolumeSummaryProps): ReactNode {
   const [{ Name, Stack = "" }] = listed;
   const key = `${version} ${listed.map((copy) => `${getCopyKey(copy)} ${copy.Availability} ${copy.State}`).join()}`;
-  const { data, error } = usePolling<VolumeDetails>(`${volumesPath}/${encodeURIComponent(Name)}`, key, sizeIntervalMs);
+  const { data, error } = usePolling(`${volumesPath}/${encodeURIComponent(Name)}`, key, sizeIntervalMs);
   const standbys = useStandbyVolumes(key);
   const isMeasuring = data === undefined && error === "";
   const copies = listed.map((copy): VolumeCopy => {

@@ -34,8 +34,8 @@ export function VolumeTable({
   readonly filter: (copy: VolumeCopy) => boolean;
   readonly empty: ReactNode;
 }): ReactNode {
-  const copies = useRefreshingFetch<readonly VolumeCopy[]>(volumesPath);
-  const statuses = useRefreshingFetch<readonly BackupStatus[]>(backupsPath);
+  const copies = useRefreshingFetch(volumesPath);
+  const statuses = useRefreshingFetch(backupsPath);
   const standbys = useStandbyVolumes();
   if (copies.data === undefined) return <LoadingOrError error={copies.error} />;
   return (
@@ -61,11 +61,7 @@ interface VolumeTableWithSizesProps {
 }
 
 function VolumeTableWithSizes({ copies, standbys, statuses, filter, empty }: VolumeTableWithSizesProps): ReactNode {
-  const copiesWithSizes = usePolling<readonly VolumeCopy[]>(
-    `${volumesPath}?size=true`,
-    `${copies.length}`,
-    sizeIntervalMs,
-  );
+  const copiesWithSizes = usePolling(`${volumesPath}?size=true`, `${copies.length}`, sizeIntervalMs);
   const sizes = new Map(copiesWithSizes.data?.map((copy) => [getCopyKey(copy), copy.Size]));
   const isMeasuring = copiesWithSizes.data === undefined && copiesWithSizes.error === "";
   const renderCopy = (copy: VolumeCopy): ReactNode => (

@@ -1,7 +1,6 @@
 import type { ReactNode } from "react";
 import type { Task } from "../../../../../../model/api/responses.ts";
 import type { ServiceSpec } from "../../../../../../model/service/spec.ts";
-import type { TaskUsageSummary } from "../../../../../../model/usage/usage.ts";
 import { isJob, type ServiceRow } from "../../../data/derive.ts";
 import { usePolling } from "../../../data/use-polling.ts";
 import { RelativeTime, TaskSquares } from "../../common.tsx";
@@ -22,8 +21,8 @@ interface StatisticsProps {
 /** Shows a service's health, replicas, and current CPU and memory usage. */
 export function Statistics({ row, spec, tasks }: StatisticsProps): ReactNode {
   const { service, running, desired } = row;
-  const path = `/skein/v1/usage/tasks?services=${service.id}`;
-  const { data = [], error } = usePolling<readonly TaskUsageSummary[]>(path, String(running), pollIntervalMs);
+  const path = `/skein/v1/usage/tasks?services=${service.id}` as const;
+  const { data = [], error } = usePolling(path, String(running), pollIntervalMs);
   // Discard the previous response after a failed request, so that stale usage is not shown.
   const usage = error === "" ? data : [];
   const { NanoCPUs = 0, MemoryBytes = 0 } = spec.TaskTemplate.Resources?.Limits ?? {};
