@@ -9,6 +9,8 @@ import { buildUi } from "../../../dashboard/ui/test/memory-cluster.ts";
 import { DashboardUser } from "../../../dashboard/ui/test/user.ts";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { Lab } from "../../../deploy/lab/lab.ts";
+import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
+import type { RunSummary } from "../../../model/backup/api.ts";
 import { eventually, labName } from "../harness/cluster.ts";
 import { findRclone, serveStorage } from "./rclone.ts";
 
@@ -68,9 +70,12 @@ async function backUpAndRestore(note: string): Promise<void> {
   await exec("w1", `echo ${note} > /data/note`);
   await user.visit("/volumes/notes_data");
   await user.confirmAction("Back up now", "skein backup run notes");
-  const findRun = async () =>
-    (await sh("m1", "skein backup runs notes --format '{{.Kind}} {{.State}}'")).split("\n")[0];
-  await eventually("the backup", async () => (await findRun()) === "backup complete");
+  const { State, Error: error } = await eventually("the end of the backup", async () => {
+    const runs = await tryGetJson(lab.host("m1").skeinSocket, "/skein/v1/backups/runs?service=notes", 30_000);
+    const run = (runs as readonly RunSummary[]).find(({ Kind, Scheduled }) => Kind === "backup" && !Scheduled);
+    return run?.EndedAt !== undefined && run;
+  });
+  expect(State, error).toBe("complete");
   await exec("w1", "echo damaged > /data/note");
   await user.visit("/volumes/notes_data");
   await choose(/^Actions for backup/, "Download");
