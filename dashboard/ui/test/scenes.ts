@@ -216,8 +216,7 @@ async function tourDeploy(tour: Tour, cluster: MemoryCluster): Promise<void> {
   await user.press("Deploy");
   await user.waitForText("tasks replaced");
   await tour.show("progress");
-  await user.press("Stop watching");
-  await page.getByRole("link", { name: "View history" }).click();
+  await user.open("History");
   await page.getByRole("list", { name: "Services" }).waitFor();
   await tour.show("stack-history");
   await user.press("Roll back to this revision");

@@ -66,13 +66,29 @@ describe("logs", () => {
     await page.reload();
     await user.waitForText("1 line");
     expect(await readLines()).toEqual([hostile]);
-    expect(getLastRequest()).toMatchObject({ target: { kind: "task", id: "second" }, follow: true, stderr: false });
+    await expect
+      .poll(getLastRequest, { timeout: 60_000 })
+      .toMatchObject({ target: { kind: "task", id: "second" }, follow: true, stderr: false });
     const { manager } = cluster.endpoint;
     const { since } = assertPresent(manager.logRequests.at(-1), "a request");
     expect(Math.round((manager.now() / 1_000 - Number(since)) / 300)).toBe(3);
     await user.waitForText("skein service logs -i --grep 'IMG src' --since 15m --follow second");
     expect(getLastRequest()).toMatchObject({ search: { text: "IMG src", ignoresCase: true } });
     expect(await user.findAxeViolations()).toEqual([]);
+  });
+
+  test("report no match only after the search has run", async () => {
+    const { promise: isReleased, resolve: release } = Promise.withResolvers<void>();
+    await page.route(/\/api\/.*absent/, (route) => isReleased.then(() => route.continue()));
+    await open("/services/web/logs");
+    await user.waitForText("3 lines");
+    const request = page.waitForRequest(/\/api\/.*absent/);
+    await page.getByLabel("Filter logs").fill("absent");
+    await user.waitForText("Reading the logs…");
+    await request;
+    expect(await page.getByText("No log lines match").count()).toBe(0);
+    release();
+    await user.waitForText("No log lines match the filters.");
   });
 
   test("are fetched once for a custom range in the local time zone", async () => {

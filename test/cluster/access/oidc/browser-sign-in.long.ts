@@ -98,7 +98,7 @@ test("lets an admin end one person's session, but not replace the own grant or a
     await page.keyboard.press("Escape");
   }
   await page.getByRole("row", { name: "developers:alice" }).getByRole("button", { name: "Revoke" }).click();
-  await dialog.getByRole("button", { name: "Revoke" }).click();
+  await dialog.getByRole("button", { name: "Revoke", exact: true }).click();
   await alice.getByLabel("Access token").waitFor();
   expect(await swarm.mustAdmin("access ls --format {{.Name}}")).toContain("developers");
 });
