@@ -29,7 +29,7 @@ export interface Draft {
 export type ServiceRevisions = readonly (readonly [stack: string, service: string, revision: number])[];
 
 /** The state of the cluster on which a draft is based. */
-export interface DraftOrigin {
+interface DraftOrigin {
   /** The revision number of each service, by the names of its stack and of the service. Absent once the draft is deployed. */
   readonly services?: ServiceRevisions;
   /** Set if the text is that of this stack revision. */
