@@ -31,7 +31,7 @@ const simulation =
   /^(test\/model|raft\/test\/sim)\/|\/(scenario\/variants|manager-validation|kill-matrix|held-update)\.test\.ts$/;
 const workflow = /^(cli|worker\/features)\//;
 const integration =
-  /^(daemon|node|deploy|raft|test\/(?!runner\/)[^/]+|cli\/ssh|worker\/features\/(backups|moves|standby))\/|(^|\/)io\/|docker-|ui\/test\/usage/;
+  /^(daemon|node|deploy|raft|test\/(?!runner\/)[^/]+|cli\/ssh|worker\/features\/(backups|moves|standby))\/|(^|\/)io\/|docker-|builder-tunnel|ui\/test\/usage/;
 
 const asynchronousCode = /\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/;
 

@@ -46,7 +46,7 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
     });
   }
 
-  /** Returns the path of a file in the generation that a failover would use. */
+  /** Returns the path of a file in the buffer that a failover would use. */
   async function findInCopy(node: string, file: string): Promise<string> {
     const storage = world.path(node, `skein-standby-${(await untilStatus(() => true)).Copy?.ID}`);
     return `${storage}/${JSON.parse(fs.readFileSync(`${storage}/standby.json`, "utf8")).current}/db_data/${file}`;
@@ -95,7 +95,9 @@ describe.runIf(hasMountNamespaces)("standby copies", () => {
       await refresh({ error: "earlier failure" });
       return prepareCreate.mock.calls.length > 0;
     });
-    expect((await refresh({ error: "earlier failure" })).Error).toBeUndefined();
+    await refresh({ error: "earlier failure" });
+    // A refresh keeps the previous error until its last step has finished.
+    expect((await untilStatus((status) => status.Error !== "earlier failure")).Error).toBeUndefined();
   });
 
   test("stops pausing the task while its volumes do not change", async () => {
