@@ -178,6 +178,17 @@ test("restores the service form after a reload, until the user discards it", asy
   expect(await field("Replicas").inputValue()).toBe("3");
 });
 
+test("opens an empty service form after a service was created", async () => {
+  await open("/services/new");
+  await field("Name").fill("api");
+  await field("Image").fill("api:1");
+  await user.press("Review");
+  await user.press("Create service", page.getByRole("dialog"));
+  await page.waitForURL("**/services/api");
+  await user.visit("/services/new");
+  expect(await field("Name").inputValue()).toBe("");
+});
+
 test("opens a section of the service form on the first click after an invalid value", async () => {
   await open("/services/shop_web/edit");
   await field("Replicas").fill("many");

@@ -57,7 +57,7 @@ async function expectError(input: Locator, message: RegExp): Promise<void> {
 test("creates a service in a stack, and escapes HTML in user-supplied text", async () => {
   const hostile = `<img src=x onerror="alert(1)">'; reboot`;
   // HTTP routes need port 443, which this service publishes.
-  planned.play("rm shop_proxy");
+  planned.play("rm shop_proxy", ...["m1", "w1", "w2"].map((node) => `label ${node} skein.ingress=false`));
   await open("/services/new");
   await field("Name").fill("api");
   await field("Stack").fill("shop");
@@ -82,7 +82,7 @@ test("creates a service in a stack, and escapes HTML in user-supplied text", asy
   expect(text).toContain("not in the compose file of stack shop");
   expect(await user.findAxeViolations()).toEqual([]);
   await user.press("Create service", page.getByRole("dialog"));
-  // The server warns that the simulated nodes have no HTTP proxy.
+  // The server warns that no node runs an HTTP proxy.
   await page.getByRole("dialog", { name: "Saved shop_api with warnings" }).getByText("no node serves routes").waitFor();
   await apply("Open the service", "shop_api");
   expect(getService("shop_api").spec).toMatchObject({
