@@ -146,8 +146,7 @@ test("resumes logs without duplicates after the stream ends", async () => {
   const records = [record(1)];
   // Use a task's log stream, because only that stream can end. Managers resume a service's stream themselves.
   cluster.endpoint.manager.logs = async function* () {
-    yield* records;
-    yield { kind: "finished", taskId: "longt1" };
+    yield [...records, { kind: "finished", taskId: "longt1" }];
   };
   await open("/tasks/longt1/logs");
   await user.waitForText("line 1");
@@ -264,7 +263,7 @@ describe("logs", () => {
   beforeEach(() => {
     cluster.write(edgeCaseCluster());
     records = new PassThrough({ objectMode: true });
-    cluster.endpoint.manager.logs = (_, signal) => addAbortSignal(signal, records);
+    cluster.endpoint.manager.logs = (_, signal) => addAbortSignal(signal, records).map((record) => [record]);
   });
 
   test("stop auto-scrolling while the user is scrolled up", async () => {
