@@ -10,6 +10,7 @@ import { DashboardUser } from "../../../dashboard/ui/test/user.ts";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { Lab } from "../../../deploy/lab/lab.ts";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
+import type { StandbyStatus } from "../../../model/api/volume-responses.ts";
 import type { RunSummary } from "../../../model/backup/api.ts";
 import { eventually, labName } from "../harness/cluster.ts";
 import { findRclone, serveStorage } from "./rclone.ts";
@@ -127,11 +128,21 @@ test("adds an S3 target once the secret key is right, and restores from it", asy
   expect(readdirSync(`${directory}/s3/backups`, { recursive: true }).join()).toContain("/snapshots/");
 });
 
-test("downloads and removes the volume with the data from before the restore", async () => {
+test("downloads the data from before the restore, returns to it, and removes the replaced data", async () => {
   await page.getByRole("link", { name: /^notes_data\.before-/ }).click();
   await choose("Actions for the copy on w1", "Download this copy");
   const [download] = await Promise.all([page.waitForEvent("download"), submit()]);
   expect(readFileSync(await download.path(), "latin1")).toContain("damaged");
+  const earlierPage = page.url();
+  await user.press("Return to this data");
+  await send();
+  expect(await dialog().getByRole("alert").textContent()).toContain("first use “Stop” (notes)");
+  await sh("m1", "skein service stop notes");
+  await eventually("the unused volume", async () => !(await sh("m1", "skein volume ls")).includes("in use"));
+  await submit();
+  await sh("m1", "skein service start notes");
+  await expectNote("w1", "damaged");
+  await user.visit(earlierPage);
   await user.press("Remove this copy");
   await submit();
   await eventually("the removal", async () => !(await sh("m1", "skein volume ls")).includes(".before-"));
@@ -161,10 +172,25 @@ test("adds an SFTP target only with the right host key, and restores from it", a
   expect(await sh("m1", "skein backup ls --target nas --quiet notes")).not.toBe("");
 });
 
-test("turns on a standby copy, fails over after a power cut, and removes the dead node", async () => {
+test("turns on a standby copy, and restores one of its restore points", async () => {
   await user.press("Set up a standby copy");
+  await field("Refresh interval").fill("10s");
   await submit();
   await user.waitForText(/The copy on m1 is \w+ old/);
+  await eventually("a restore point", async () => (await sh("m1", "skein backup ls notes")).includes("restore point"));
+  await exec("w1", "echo damaged > /data/note");
+  await user.visit("/volumes/notes_data");
+  await page.getByRole("row", { name: "restore point" }).last().getByRole("button", { name: "Restore" }).click();
+  await submit({ acceptsLoss: true });
+  await expectNote("w1", "second");
+});
+
+test("fails over after a power cut, and removes the dead node", async () => {
+  const restoredAt = Date.now();
+  await eventually("a standby copy of the restored data", async () => {
+    const statuses = await tryGetJson(lab.host("m1").skeinSocket, "/skein/v1/standbys", 30_000);
+    return Date.parse((statuses as readonly StandbyStatus[])[0]?.Copy?.CapturedAt ?? "") > restoredAt;
+  });
   await lab.kill("w1");
   await user.waitForText("The data is on w1, which is unreachable");
   await user.press("Fail over");

@@ -132,6 +132,22 @@ describe("moves and failovers", () => {
     expect(await page.getByText("Moved from").count()).toBe(0);
   });
 
+  test("shows only the result of the recovery that has followed a move", async () => {
+    storage.deploy("shop", backedUp);
+    storage.backUp("shop_db");
+    move("w1", "w2");
+    storage.simulation.wait(1_000).setStatus("w2", "down");
+    await open("/volumes/shop_data");
+    await user.press("Recover from backup");
+    await field("Node").selectOption("m1");
+    await dialog().getByText("restored into shop_data on m1").waitFor();
+    await field("The failed node is powered off").check();
+    await submit();
+    storage.simulation.wait(60_000);
+    await user.waitForText("Recovery completed");
+    expect(await page.getByText("Moved from").count()).toBe(0);
+  });
+
   test("turns a standby copy on, and shows an invalid interval at its field", async () => {
     storage.deploy("shop");
     await open("/volumes/shop_data");
@@ -149,6 +165,23 @@ describe("moves and failovers", () => {
     await field("Standby copy").selectOption("off");
     await submit({ acceptsLoss: true });
     expect(storage.service("shop_db").spec.Labels["skein.standby"]).toBe("off");
+  });
+
+  test("lists a kept copy, states its age before it is used, and removes it", async () => {
+    const { simulation } = storage;
+    storage.deployWithStandby("shop");
+    simulation.setStatus("w1", "down");
+    simulation.run({ kind: "forgetVolume", name: "shop_data", nodeId: asId("w1"), accept: ["shop_data"] });
+    simulation.wait(600_000).run({ kind: "planStandbys" });
+    await open("/volumes/shop_data");
+    await choose("the kept copy on m1", "Use this copy");
+    await dialog()
+      .locator(".is-blocked", { hasText: /\(10m\w* old\)/ })
+      .waitFor();
+    await user.press("Cancel");
+    await choose("the kept copy on m1", "Remove this copy");
+    await submit();
+    await row("kept copy").waitFor({ state: "detached" });
   });
 
   test("lists the standby copy with the other copies", async () => {
@@ -222,6 +255,14 @@ describe("backups", () => {
     expect(await row("check before use").textContent()).toMatch(/0 B.*The backup lacks \/var\/lib\/db\./);
     await user.press("Restore");
     await dialog().getByText("The backup lacks /var/lib/db.").waitFor();
+  });
+
+  test("resumes the schedules of a restored cluster", async () => {
+    storage.deploy("shop", backedUp);
+    storage.write("cluster", { ...(storage.rows.cluster() ?? expect.unreachable()), schedulesSuspendedAt: 1 });
+    await open("/backups");
+    await user.confirmAction("Resume", "skein swarm resume");
+    expect(storage.rows.cluster()?.schedulesSuspendedAt).toBeUndefined();
   });
 
   test("does not claim that there are no backups while it lists the first backup", async () => {

@@ -516,7 +516,7 @@ describe("standby copies", () => {
     await user.visit("/");
     await link("View volume").click();
     await user.waitForText("it cannot be refreshed, because the data on w1 is unavailable");
-    await user.waitForText("If the data is permanently lost, fail over to the standby copy or");
+    await user.waitForText("If the data is permanently lost, switch to the standby copy with “Fail over”");
     await user.openAction("Fail over");
     await submit("later writes will be lost");
     const [failover] = listFailovers(storage.simulation.state);

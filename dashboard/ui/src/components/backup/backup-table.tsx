@@ -67,6 +67,7 @@ export function BackupTable({ name, stack, list, restore }: BackupTableProps): R
         <td>
           {backup.Snapshots.map(({ Volume = "dump" }) => Volume).join(", ")}{" "}
           {backup.Warnings && <Badge tone="busy">check before use</Badge>}
+          {backup.IsFromReplacedManager && <span className="cell-note">made by a replaced manager</span>}
           {slot !== undefined && <span className="cell-note">replica {slot}</span>}
           {backup.Hostnames && <span className="cell-note">only on {backup.Hostnames.join(", ")}</span>}
         </td>

@@ -171,7 +171,7 @@ export function TargetDialog({
       <TextField
         required
         label="URL"
-        rejects={/^URL:|^Failed to read the backup target/}
+        rejects={/^URL:|^Failed to read the backup target(?!.*Host key verification failed)/s}
         placeholder={targetKinds[kind].example}
         hint={targetKinds[kind].hint}
         error={
@@ -251,7 +251,9 @@ function Credential({
 }: ValueProps & { readonly field: CredentialField; readonly isRequired: boolean }): ReactNode {
   const props = {
     label: field.label,
-    rejects: new RegExp(`^Credentials\\.${field.name}`),
+    rejects: new RegExp(
+      `^Credentials\\.${field.name}${field.name === "KnownHosts" ? "|Host key verification failed" : ""}`,
+    ),
     required: isRequired,
     ...binding,
   };

@@ -48,13 +48,22 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
   // If the volume's node has failed, hide the success messages of earlier operations. They would otherwise appear above
   // the failure banner.
   const isLost = !isAvailable && copies.some(isUnavailableCopy);
-  const shownRuns = runs.data?.filter(({ State }) => !isLost || State !== "complete") ?? [];
+  // A later operation makes the success message of an earlier operation misleading.
+  const relocatedAt = Date.parse(relocation?.StartedAt ?? "");
+  const isOutdated = ({ State, CreatedAt }: RunSummary): boolean =>
+    State === "complete" && (isLost || Date.parse(CreatedAt) < relocatedAt);
+  const shownRuns = runs.data?.filter((run) => !isOutdated(run)) ?? [];
+  const isReplaced = runs.data?.some(
+    ({ Kind, State, CreatedAt }) =>
+      (Kind === "restore" || Kind === "recover") && State !== "failed" && Date.parse(CreatedAt) > relocatedAt,
+  );
   // A failover names no volumes, but it covers those of its replica's standby copy.
   const isAffected =
     relocation?.kind === "move"
       ? relocation.Volumes.includes(Name)
       : standbys.data?.some(({ Slot }) => Slot === relocation?.Slot) || service.replicas === 1;
-  const showsRelocation = relocation !== undefined && isAffected && !(isLost && relocation.State === "completed");
+  const showsRelocation =
+    relocation !== undefined && isAffected && !((isLost || isReplaced) && relocation.State === "completed");
   const isIdle = !isLoading && (relocation === undefined || !isUnfinished(relocation));
   const errors = [runs.error, polledStatuses.error, standbys.error];
   const loaded = runs.data && standbys.data && { runs: runs.data, standbys: standbys.data };
@@ -139,9 +148,7 @@ function SummaryWithBackups(props: SummaryProps & Pick<RestoreOptions, "target">
   );
   return (
     <>
-      {isIdle && (
-        <UnavailableBanner copies={copies} hasStandby={standbys.some(({ Copy }) => Copy)} recover={recoverButton} />
-      )}
+      {isIdle && <UnavailableBanner copies={copies} recover={recoverButton} />}
       <VolumeSummary copies={copies} version={version} lastBackup={<LastBackup status={status} />}>
         <BackupListCard status={status} list={list} restore={{ service, target, getKind }} />
         <StandbyCard service={service} statuses={standbys} />

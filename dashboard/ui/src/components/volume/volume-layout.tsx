@@ -118,11 +118,9 @@ const unavailabilityMessages = {
 export function UnavailableBanner({
   copies,
   recover,
-  hasStandby = false,
 }: {
   readonly copies: Copies;
   readonly recover?: ReactNode;
-  readonly hasStandby?: boolean;
 }): ReactNode {
   const outdated = copies.find(isOutdatedCopy);
   if (outdated !== undefined)
@@ -138,13 +136,6 @@ export function UnavailableBanner({
   if (copy === undefined || copy.Availability === "available") return undefined;
   const isDeleted = copy.State === "deleted";
   const [cause, fix] = unavailabilityMessages[isDeleted ? "deleted" : copy.Availability];
-  const hasOtherCopy = copies.some(({ Availability, Content }) => Availability === "available" && Content === "data");
-  const options = [
-    hasStandby && "fail over to the standby copy",
-    recover && "recover the service from a backup",
-    hasOtherCopy && "use the copy on another node",
-    "abandon the copy and start with an empty volume",
-  ].filter((option) => typeof option === "string");
   return (
     <Banner
       tone="bad"
@@ -153,11 +144,8 @@ export function UnavailableBanner({
       actions={recover}
     >
       <p>Tasks that need this data cannot start on another node. {fix}</p>
-      <p className="soft">
-        If the data is permanently lost, {new Intl.ListFormat("en", { type: "disjunction" }).format(options)}. An admin
-        can choose or abandon a copy under “Copies”.
-      </p>
-      {copy.Recovery !== undefined && <p className="soft">{toSentence(`newest data first: ${copy.Recovery}`)}</p>}
+      {copy.Recovery !== undefined && <p>{toSentence(copy.Recovery)}</p>}
+      <p className="soft">An admin can also choose another copy, or abandon this copy, under “Copies”.</p>
     </Banner>
   );
 }
