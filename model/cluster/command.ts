@@ -48,6 +48,8 @@ export interface CommandEnvelope {
   readonly caller?: Caller;
   /** The names of the losses that the user accepts. */
   readonly accept?: readonly string[];
+  /** Set if the client shows a refusal for losses as a prompt. The audit log then omits that refusal. */
+  readonly promptsForLosses?: true;
 }
 
 export type CoreCommand =

@@ -10,3 +10,6 @@ export function joinLossNames(losses: readonly { readonly Name: string }[]): str
 export function splitLossNames(text: string | undefined): readonly string[] {
   return (text ?? "").split(",").flatMap((name) => name.trim() || []);
 }
+
+/** A client sends this header if it asks the user about each loss, and then repeats the write. */
+export const promptHeader = "skein-prompts-for-losses";

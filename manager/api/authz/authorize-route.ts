@@ -5,7 +5,7 @@ import { LossError } from "../../../model/cluster/loss.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
-import { splitLossNames } from "../../../model/shared/loss-names.ts";
+import { promptHeader, splitLossNames } from "../../../model/shared/loss-names.ts";
 import { AuthorizationError } from "../../authz/rbac/errors.ts";
 import { withPreviews } from "../../authz/rbac/previews.ts";
 import { createNameRedactor } from "../../authz/rbac/redact-names.ts";
@@ -28,8 +28,9 @@ export function withAuthorization(route: ClusterRoute): ClusterRoute {
       const call = withCurrentPreviews(received, manager);
       const { caller } = call;
       const accept = call.query.getAll("accept").flatMap(splitLossNames);
+      const prompts = promptHeader in call.headers && ({ promptsForLosses: true } as const);
       const managerWithAuthor = withSubmit(manager, (command, signal) =>
-        manager.submit({ ...command, ...getAuthor(caller), ...(accept.length > 0 && { accept }) }, signal),
+        manager.submit({ ...command, ...getAuthor(caller), ...(accept.length > 0 && { accept }), ...prompts }, signal),
       );
       return route.handle(
         caller.role === "admin" ? managerWithAuthor : restrictManager(caller, managerWithAuthor),

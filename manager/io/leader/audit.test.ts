@@ -126,3 +126,16 @@ test("keeps the latest 1,000 audit entries plus the entries of the current plann
     "secret create third0",
   ]);
 });
+
+test("records a refusal for losses only if the client does not show it as a prompt", () => {
+  const leader = new TestLeader();
+  const route = ["skein.http.host=shop.example", "skein.http.port=80"];
+  leader.run({ kind: "createService", spec: serviceSpec("web", [...route, "skein.http.allow=10.0.0.0/8"]) });
+  const { id, meta } = leader.state.serviceByName("web") ?? expect.unreachable();
+  const request = { id, version: meta.version, spec: serviceSpec("web", route), by: "alice" };
+  const update = { kind: "updateService", ...request, registryAuthFrom: "spec", rollback: false } as const;
+  expect(leader.run({ ...update, promptsForLosses: true })).toEqual(["CONFLICT"]);
+  expect(leader.audited).toEqual([]);
+  leader.run(update);
+  expect(leader.audited).toMatchObject([{ refused: { reason: expect.stringContaining("would cause this loss") } }]);
+});

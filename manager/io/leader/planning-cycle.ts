@@ -3,6 +3,7 @@ import { invalid, SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
 import { type Pausable, stopOnAbort } from "../../../base/pausable.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { LossError } from "../../../model/cluster/loss.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { trimAuditLog } from "../../control/audit/record.ts";
@@ -227,6 +228,7 @@ function* applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions):
   const outcome = yield* tryApplyInput(draft, input, options);
   if (outcome.kind === "done" || input.kind !== "command" || input.command.by === undefined) return outcome;
   if (outcome === abortedOutcome) return outcome;
+  if (outcome.error instanceof LossError && input.command.promptsForLosses === true) return outcome;
   const { by, askedFrom } = input.command;
   const author = { by, ...(askedFrom !== undefined && { askedFrom }) };
   const reason = outcome.error.message;

@@ -48,9 +48,8 @@ const field = (label: string): Locator => dialog().getByLabel(label, { exact: tr
 const send = (): Promise<void> => dialog().locator("button[type=submit]").click();
 const read = (name: string): string => readFileSync(`${directory}/${name}`, "utf8");
 
-async function submit({ acceptsLoss = false } = {}): Promise<void> {
+async function submit(): Promise<void> {
   await send();
-  if (acceptsLoss) await user.press("Accept and continue");
   await page.locator("[role=dialog]").first().waitFor({ state: "detached" });
 }
 
@@ -84,7 +83,7 @@ async function backUpAndRestore(note: string): Promise<void> {
   const [download] = await Promise.all([page.waitForEvent("download"), submit()]);
   expect(readFileSync(await download.path(), "utf8")).toBe(`${note}\n`);
   await user.press("Restore");
-  await submit({ acceptsLoss: true });
+  await submit();
   await user.waitForText("Restore completed");
   await expectNote("w1", note);
 }
@@ -181,7 +180,7 @@ test("turns on a standby copy, and restores one of its restore points", async ()
   await exec("w1", "echo damaged > /data/note");
   await user.visit("/volumes/notes_data");
   await page.getByRole("row", { name: "restore point" }).last().getByRole("button", { name: "Restore" }).click();
-  await submit({ acceptsLoss: true });
+  await submit();
   await expectNote("w1", "second");
 });
 
@@ -198,6 +197,12 @@ test("fails over after a power cut, and removes the dead node", async () => {
   await submit();
   await page.locator(".is-good", { hasText: "Failed over from w1 to m1" }).waitFor();
   expect(await exec("m1", "cat /data/note")).toBe("second");
+  await user.press("Standby settings");
+  await field("Standby copy").selectOption("off");
+  await send();
+  await user.press("Accept and continue");
+  await page.getByRole("button", { name: "Set up a standby copy" }).waitFor();
+  expect(await sh("m1", "skein audit")).not.toContain("would cause");
   await user.visit("/nodes/w1");
   await choose("Actions for w1", "Remove");
   await submit();

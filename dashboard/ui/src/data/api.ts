@@ -1,7 +1,8 @@
 import { wait } from "../../../../base/io/wait.ts";
 import { sendThroughGate } from "../../../../client/api/gate.ts";
 import type { ResponseOf } from "../../../../model/api/route-types.ts";
-import type { Loss } from "../../../../model/cluster/loss.ts";
+import { type Loss, type LossKind, toLossName } from "../../../../model/cluster/loss.ts";
+import { promptHeader } from "../../../../model/shared/loss-names.ts";
 import { confirmLosses } from "./gate.ts";
 import { getAuthHeaders } from "./session.ts";
 
@@ -41,6 +42,14 @@ const retryMs = 1_000;
 const acceptedLosses = new WeakMap<AbortSignal, Loss[]>();
 const signalsWithChanges = new WeakSet<AbortSignal>();
 
+/** Accepts losses for the operation with this signal, because its dialog has already shown them. */
+export function acceptLosses(signal: AbortSignal, Kind: LossKind, subjects: readonly string[]): void {
+  acceptedLosses.set(
+    signal,
+    subjects.map((subject) => ({ Kind, Name: toLossName(Kind, subject), Message: "" })),
+  );
+}
+
 /** Whether a write request with this signal has succeeded. */
 export function hasAppliedChanges(signal: AbortSignal): boolean {
   return signalsWithChanges.has(signal);
@@ -79,7 +88,10 @@ async function sendWithRetries<ResponseBody>(path: string, options: RequestOptio
   const { method = "GET", retryTimeoutMs = 30_000, signal } = options;
   // Container and exec requests are forwarded to a Docker Engine, which does not support idempotency keys.
   const usesIdempotencyKey = method !== "GET" && !/^\/(?:containers|exec)\//.test(path);
-  const headers = { ...options.headers, ...(usesIdempotencyKey && { "idempotency-key": crypto.randomUUID() }) };
+  const headers = {
+    ...options.headers,
+    ...(usesIdempotencyKey && { "idempotency-key": crypto.randomUUID(), [promptHeader]: "true" }),
+  };
   const deadline = performance.now() + (usesIdempotencyKey || method === "GET" ? retryTimeoutMs : 0);
   for (;;) {
     try {

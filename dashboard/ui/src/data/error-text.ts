@@ -97,7 +97,9 @@ export function toSentence(message: string): string {
 function replaceCliAdvice(message: string): string {
   const unchanged: string[] = [];
   return message
+    .replace(/\nTo accept, run the skein command with --yes\..*/, "")
     .replace(/pass the file with --known-hosts to "[^"]+" or "[^"]+"/, "enter it under “Host key from ssh-keyscan”")
+    .replace("remove skein.standby.mode=live", "let the standby copy pause the task")
     .replace(commandAdvice, (match, verb: string | undefined, ...forms: readonly (string | undefined)[]) => {
       const control = describeCommand(forms[0] ?? forms[1] ?? forms[2] ?? "");
       // The placeholder protects the flags of a command that has no control.

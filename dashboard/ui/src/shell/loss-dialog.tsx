@@ -11,11 +11,7 @@ export function LossDialog(): ReactNode {
   const { losses, respond } = prompt;
   const subject = losses.length === 1 ? "this loss" : `these ${losses.length} losses`;
   return (
-    <Dialog
-      title={`Accept ${subject}?`}
-      description="The managers have refused the change, and nothing was changed."
-      onClose={() => respond(false)}
-    >
+    <Dialog title={`Accept ${subject}?`} description="Nothing has been changed yet." onClose={() => respond(false)}>
       {losses.map(({ Message }) => (
         <Callout key={Message} level="blocked">
           {toSentence(Message)}

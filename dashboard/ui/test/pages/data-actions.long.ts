@@ -61,7 +61,7 @@ describe("removal", () => {
     await open("/volumes/shop_data");
     await user.press("Remove this copy");
     await dialog().locator(".is-blocked", { hasText: "deleted permanently" }).waitFor();
-    await submit({ acceptsLoss: true });
+    await submit();
     await user.waitForText("No volumes yet");
     expect(storage.simulation.node("w1").volumes.has("shop_data")).toBe(false);
   });
@@ -160,6 +160,7 @@ describe("moves and failovers", () => {
     await field("Refresh interval").fill("5m");
     await submit();
     expect(storage.service("shop_db").spec.Labels["skein.standby"]).toBe("5m");
+    await user.waitForText("the first copy has not started yet");
     storage.simulation.run({ kind: "planStandbys" });
     await user.press("Standby settings");
     await field("Standby copy").selectOption("off");
@@ -211,7 +212,8 @@ describe("backups", () => {
     await user.waitForText("No new backups of this volume are made.");
     await user.press("Restore");
     await dialog().getByText("All data in shop_data on w1 is replaced").waitFor();
-    await submit({ acceptsLoss: true });
+    await dialog().locator(".is-blocked", { hasText: "loses all changes" }).waitFor();
+    await submit();
     expect(storage.simulation.runs.at(-1)).toMatchObject({ kind: "restore", backupId: id });
   });
 

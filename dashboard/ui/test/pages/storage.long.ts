@@ -118,7 +118,7 @@ describe("volumes", () => {
     await dialog().getByText("The backup is 2 h old").waitFor();
     expect(await dialog().textContent()).toMatch(/All data in shop_data on w1 is replaced.*Its task then stops/);
     expect(storage.simulation.runs.map(({ kind }) => kind)).not.toContain("restore");
-    await submitLoss(`skein backup restore --backup ${older} shop_db`);
+    await submit(`skein backup restore --backup ${older} shop_db`);
     await user.waitForText("Restore in progress");
     storage.simulation.settle();
     await user.waitForText("Restore completed");
@@ -145,7 +145,7 @@ describe("volumes", () => {
     await field("Service name").fill("blog_db");
     await user.press("Find backups");
     await dialog().getByText("the backup was made by service blog_db").waitFor();
-    await submitLoss(`skein backup restore --backup ${id} --from=blog_db shop_db`);
+    await submit(`skein backup restore --backup ${id} --from=blog_db shop_db`);
     expect(storage.simulation.runs.at(-1)).toMatchObject({ kind: "restore", backupId: id, volumes: ["shop_data"] });
   });
 
@@ -156,7 +156,7 @@ describe("volumes", () => {
     const id = storage.simulation.runs.find(({ kind, slot }) => kind === "backup" && slot === 2)?.id;
     await open("/volumes/shop_data");
     await user.press("Restore", row("replica 2"));
-    await submitLoss(`skein backup restore --backup ${id} --slot=2 shop_db`);
+    await submit(`skein backup restore --backup ${id} --slot=2 shop_db`);
     expect(storage.simulation.runs.at(-1)).toMatchObject({ kind: "restore", slot: 2, backupId: id });
   });
 
@@ -170,7 +170,7 @@ describe("volumes", () => {
     await user.waitForText("only the restore is tested");
     storage.simulation.node("w1").failing = "restore";
     await user.openAction("Restore");
-    await submitLoss("is replaced.");
+    await submit("is replaced.");
     storage.simulation.settle();
     await page.getByRole("region", { name: "Restore failed" }).getByText("no space left on device").waitFor();
   });

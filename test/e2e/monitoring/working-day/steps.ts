@@ -121,7 +121,6 @@ export async function backUpAndRestore(user: Session, { name }: Stack): Promise<
   await user.press("Restore");
   await user.dialog.getByText(new RegExp(`All data in ${name}_data on w[12] is replaced`)).waitFor();
   await user.dialog.locator("button[type=submit]").click();
-  await user.press("Accept and continue");
   await user.waitForText("Restore completed");
   await waitForContainers(service, 1);
   expect(await readData()).toEqual(original);

@@ -1,7 +1,7 @@
 import { type ReactNode, useEffect, useState } from "react";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { BackupSummary, RunRequest, RunResponse } from "../../../../../model/backup/api.ts";
-import { callApi } from "../../data/api.ts";
+import { acceptLosses, callApi } from "../../data/api.ts";
 import { getSortedNodes } from "../../data/derive.ts";
 import { describeError, toSentence } from "../../data/error-text.ts";
 import { useCluster } from "../../data/live.ts";
@@ -87,7 +87,10 @@ export function RestoreDialog({
         service.name,
       )}
       isSubmitDisabled={plan === undefined}
-      run={(signal) => sendChange(path, { body, signal, knownWarnings: data?.Warnings })}
+      run={(signal) => {
+        acceptLosses(signal, "data", plan?.Volumes ?? []);
+        return sendChange(path, { body, signal, knownWarnings: data?.Warnings });
+      }}
       onClose={onClose}
     >
       <SelectField
@@ -111,6 +114,12 @@ export function RestoreDialog({
         <LoadingOrError error={error} />
       ) : (
         <RestoreEffects kind={kind} name={service.name} plan={plan} />
+      )}
+      {plan !== undefined && plan.Primary === undefined && (
+        <Callout level="blocked">
+          The backup is <b>{formatTimeSpan(plan.AgeSeconds * 1_000)} old</b>. The service loses all changes that were
+          made since then.
+        </Callout>
       )}
       {[...new Set([...warnings, ...(backup?.Warnings ?? []), ...(data?.Warnings ?? [])])].map((warning) => (
         <Callout key={warning} level="warning">
@@ -189,10 +198,6 @@ function RestoreEffects({
       {Backup.Snapshots.some(({ Volume }) => Volume === undefined) && (
         <li>The dump is loaded into empty volumes. Other files in these volumes, such as uploads, are not restored.</li>
       )}
-      <li>
-        The backup is <b>{formatTimeSpan(AgeSeconds * 1_000)} old</b>. The service loses all changes that were made
-        since then.
-      </li>
       {kind === "restore" && (
         <>
           <li>

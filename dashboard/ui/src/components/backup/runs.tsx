@@ -132,7 +132,11 @@ export function RunBanners({
     (problem) => lastManualRun?.Error !== undefined && problem.endsWith(lastManualRun.Error),
   );
   if (activeRuns.length === 0)
-    return lastManualRun !== undefined && isRecent && !isReported && <RunResult run={lastManualRun} />;
+    return (
+      lastManualRun !== undefined &&
+      isRecent &&
+      !isReported && <RunResult run={withoutReported(lastManualRun, problems)} />
+    );
   return activeRuns.slice(0, 3).map((run) => (
     <Banner
       key={run.ID}
@@ -145,6 +149,11 @@ export function RunBanners({
       <progress aria-label="Progress" max={run.TotalBytes || 1} value={run.TotalBytes ? (run.Bytes ?? 0) : undefined} />
     </Banner>
   ));
+}
+
+function withoutReported({ Warnings = [], ...run }: RunSummary, problems: readonly string[]): RunSummary {
+  const unreported = Warnings.filter((warning) => !problems.some((problem) => problem.endsWith(warning)));
+  return { ...run, ...(unreported.length > 0 && { Warnings: unreported }) };
 }
 
 function RunResult({ run }: { readonly run: RunSummary }): ReactNode {

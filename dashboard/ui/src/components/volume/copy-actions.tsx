@@ -4,7 +4,7 @@ import { useLocation } from "wouter";
 import { wait } from "../../../../../base/io/wait.ts";
 import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import { isHostPath } from "../../../../../model/volume/data-mount.ts";
-import { ApiResponseError, callApi, fetchFile } from "../../data/api.ts";
+import { ApiResponseError, acceptLosses, callApi, fetchFile } from "../../data/api.ts";
 import { downloadFile } from "../../data/download.ts";
 import { useClusterSelector } from "../../data/live.ts";
 import { getVolumePath } from "../../data/navigation.ts";
@@ -111,7 +111,7 @@ function UseCopy({ copy, others }: { readonly copy: VolumeCopy; readonly others:
   );
 }
 
-/** A current copy is abandoned first, which the managers let the user confirm as a loss. */
+/** A current copy is abandoned first. */
 export function RemoveCopy({ copy, copies }: CopyProps): ReactNode {
   const { Name, Hostname } = copy;
   const [, navigate] = useLocation();
@@ -119,6 +119,7 @@ export function RemoveCopy({ copy, copies }: CopyProps): ReactNode {
   const [isForced, setForced] = useState<boolean>();
   const isAbandonedFirst = isCurrentCopy(copy) && copy.Content !== "empty" && getRestoredVolume(Name) === undefined;
   const remove = async (signal: AbortSignal): Promise<void> => {
+    acceptLosses(signal, "data", [Name]);
     if (isAbandonedFirst) await callApi(getCopyPath(copy, "/forget"), { method: "POST", signal });
     try {
       await sendChange(`${getCopyPath(copy)}&force=${isForced === true}`, { method: "DELETE", signal });

@@ -57,6 +57,7 @@ export function StandbySettingsDialog(props: {
         <SelectField
           label="Standby copy"
           options={modes}
+          rejects={/skein\.standby\.mode|live standby copy/}
           hint={modeHints[mode]}
           value={mode}
           set={(value) => setEdits({ ...edits, mode: value })}

@@ -8,11 +8,14 @@ import {
   getFailoverQuery,
 } from "../../../../../client/standby.ts";
 import type { LiveService } from "../../../../../model/api/live.ts";
+import type { Service } from "../../../../../model/api/responses.ts";
 import type { StandbyStatus } from "../../../../../model/api/volume-responses.ts";
+import { getStandbyPolicy } from "../../../../../model/labels/features/standby.ts";
 import { toSentence } from "../../data/error-text.ts";
 import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
-import type { FetchState } from "../../data/use-fetch.ts";
+import { type FetchState, useFetch } from "../../data/use-fetch.ts";
 import { Action } from "../action.tsx";
+import { LoadingOrError } from "../common.tsx";
 import { Callout } from "../resource/callout.tsx";
 import { DialogButton } from "../ui/dialog-button.tsx";
 import { Card } from "../ui/layout.tsx";
@@ -34,9 +37,12 @@ interface StandbyCardProps {
 }
 
 export function StandbyCard({ service, statuses }: StandbyCardProps): ReactNode {
-  const settings = (
+  // The managers list a replica only once they have planned its first copy.
+  const { data, error } = useFetch<Service>(`/services/${service.id}`, service.updatedAt);
+  const isOn = statuses.length > 0 || (data && getStandbyPolicy(data.Spec) !== undefined);
+  const settings = isOn !== undefined && (
     <DialogButton
-      label={statuses.length === 0 ? "Set up a standby copy" : "Standby settings"}
+      label={isOn ? "Standby settings" : "Set up a standby copy"}
       icon={Settings}
       stack={service.stack}
       renderDialog={(onClose) => <StandbySettingsDialog service={service} onClose={onClose} />}
@@ -44,7 +50,9 @@ export function StandbyCard({ service, statuses }: StandbyCardProps): ReactNode 
   );
   return (
     <Card title="Standby copy" actions={settings}>
-      {statuses.length === 0 && (
+      {isOn === undefined && <LoadingOrError error={error} />}
+      {isOn === true && statuses.length === 0 && <p>The standby copy is on, but the first copy has not started yet.</p>}
+      {isOn === false && (
         <p className="soft">This volume has no standby copy on another node, so the service cannot fail over.</p>
       )}
       {statuses.map((status) => (
