@@ -1,7 +1,7 @@
 import { History } from "lucide-react";
 import type { ReactNode } from "react";
 import { ActivityList } from "../components/activity/activity-list.tsx";
-import { convertAuditEntry, convertEvent } from "../components/activity/entries.ts";
+import { convertAuditEntry, convertEvent, isInformative } from "../components/activity/entries.ts";
 import { LoadingOrError } from "../components/common.tsx";
 import { Tabs } from "../components/tabs.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
@@ -29,7 +29,7 @@ export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
       {isAudit ? (
         <AuditLog events={events} />
       ) : (
-        <ActivityList entries={events.map(convertEvent)} isAudit={false} empty={noEvents} />
+        <ActivityList entries={events.map(convertEvent).filter(isInformative)} isAudit={false} empty={noEvents} />
       )}
     </>
   );

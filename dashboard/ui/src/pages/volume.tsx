@@ -82,6 +82,7 @@ export function VolumePage({
       copies={copies}
       service={service}
       initialStatuses={statuses.data}
+      volumeNames={all.data.map(({ Name }) => Name)}
       tab={tab}
     >
       {notices}

@@ -259,6 +259,33 @@ describe("backups", () => {
     await dialog().getByText("The backup lacks /var/lib/db.").waitFor();
   });
 
+  test("dates the last success as such, and brings back no earlier failure when the node dies", async () => {
+    storage.deploy("shop", backedUp);
+    storage.backUp("shop_db");
+    const { simulation } = storage;
+    const backUp = (): unknown => simulation.run({ kind: "backUpService", id: storage.service("shop_db").id });
+    simulation.node("w1").failing = "volumes";
+    backUp();
+    simulation.wait(1_000);
+    await open("/volumes/shop_data");
+    await user.waitForText(/last success \d+ (?:h|min) ago/);
+    simulation.node("w1").failing = undefined;
+    backUp();
+    simulation.wait(1_000).setStatus("w1", "down");
+    await user.visit("/volumes/shop_data");
+    await page.getByRole("button", { name: "Recover from backup" }).waitFor();
+    expect(await page.getByText("Backup failed").count()).toBe(0);
+  });
+
+  test("does not call a volume backed up while its backups are missing", async () => {
+    storage.deploy("shop", backedUp);
+    storage.backUp("shop_db");
+    cluster.endpoint.manager.listSnapshots = async () => [];
+    await open("/volumes/shop_data");
+    await user.waitForText("are missing from target offsite");
+    expect(await page.getByText("backed up", { exact: true }).count()).toBe(0);
+  });
+
   test("resumes the schedules of a restored cluster", async () => {
     storage.deploy("shop", backedUp);
     storage.write("cluster", { ...(storage.rows.cluster() ?? expect.unreachable()), schedulesSuspendedAt: 1 });

@@ -81,6 +81,11 @@ export function convertEvent(event: SwarmEvent): ActivityEntry {
   };
 }
 
+/** The managers update a service for their own records, for example twice for each run of a scheduled job. */
+export function isInformative({ user, action, details }: ActivityEntry): boolean {
+  return user !== "" || action !== "service update" || details !== "";
+}
+
 /** The `action` filter is either a kind ("service") or a whole action ("service update"). */
 export function filterEntries(
   entries: readonly ActivityEntry[],

@@ -1,10 +1,12 @@
 import { type ReactNode, useEffect, useState } from "react";
+import { Link } from "wouter";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { BackupSummary, RunRequest, RunResponse } from "../../../../../model/backup/api.ts";
 import { acceptLosses, callApi } from "../../data/api.ts";
 import { getSortedNodes } from "../../data/derive.ts";
 import { describeError, toSentence } from "../../data/error-text.ts";
 import { useCluster } from "../../data/live.ts";
+import { getServicePath } from "../../data/navigation.ts";
 import { sendChange } from "../../data/refresh.ts";
 import type { FetchState } from "../../data/use-fetch.ts";
 import { ActionDialog } from "../action.tsx";
@@ -114,6 +116,12 @@ export function RestoreDialog({
         <LoadingOrError error={error} />
       ) : (
         <RestoreEffects kind={kind} name={service.name} plan={plan} />
+      )}
+      {error.includes("constraint") && (
+        <p>
+          <Link href={`${getServicePath(service)}/edit`}>Edit the placement of {service.name}</Link>, and then recover
+          it.
+        </p>
       )}
       {plan !== undefined && plan.Primary === undefined && (
         <Callout level="blocked">

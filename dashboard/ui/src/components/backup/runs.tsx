@@ -120,9 +120,12 @@ function CancelRun({ run }: { readonly run: RunSummary }): ReactNode {
 export function RunBanners({
   runs,
   problems,
+  isOutdated,
 }: {
   readonly runs: readonly RunSummary[];
   readonly problems: readonly string[];
+  /** Whether a later event has made the result of a run misleading. */
+  readonly isOutdated: (run: RunSummary) => boolean;
 }): ReactNode {
   const activeRuns = runs.filter((run) => isUnfinished(run) && run.Kind !== "prune");
   const lastManualRun = runs.find(({ Kind, Scheduled }) => Kind !== "prune" && !Scheduled);
@@ -135,7 +138,8 @@ export function RunBanners({
     return (
       lastManualRun !== undefined &&
       isRecent &&
-      !isReported && <RunResult run={withoutReported(lastManualRun, problems)} />
+      !isReported &&
+      !isOutdated(lastManualRun) && <RunResult run={withoutReported(lastManualRun, problems)} />
     );
   return activeRuns.slice(0, 3).map((run) => (
     <Banner

@@ -34,7 +34,13 @@ export function LastBackup({ status }: { readonly status: BackupStatus | undefin
   if (status === undefined) return <span className="soft">not set up</span>;
   return (
     <span className="link-list">
-      <BackupBadge status={status} /> {status.LastGoodAt !== undefined && <Timestamp at={status.LastGoodAt} />}
+      <BackupBadge status={status} />{" "}
+      {status.LastGoodAt !== undefined && (
+        <span>
+          {status.Condition !== undefined && "last success "}
+          <Timestamp at={status.LastGoodAt} />
+        </span>
+      )}
     </span>
   );
 }

@@ -6,8 +6,9 @@ import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import { isHostPath } from "../../../../../model/volume/data-mount.ts";
 import { ApiResponseError, acceptLosses, callApi, fetchFile } from "../../data/api.ts";
 import { downloadFile } from "../../data/download.ts";
-import { useClusterSelector } from "../../data/live.ts";
+import { useCluster, useClusterSelector } from "../../data/live.ts";
 import { getVolumePath } from "../../data/navigation.ts";
+import { setNotice } from "../../data/notice.ts";
 import { sendChange } from "../../data/refresh.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { Action, ActionDialog } from "../action.tsx";
@@ -17,7 +18,7 @@ import { Callout } from "../resource/callout.tsx";
 import { DialogButton } from "../ui/dialog-button.tsx";
 import { CheckboxField } from "../ui/form.tsx";
 import { formatCommand } from "./shared.tsx";
-import { getRestoredVolume, isCurrentCopy, needsChoice, volumesPath } from "./volumes.ts";
+import { getRestoredVolume, isCurrentCopy, matchesSource, needsChoice, volumesPath } from "./volumes.ts";
 
 interface CopyProps {
   readonly copy: VolumeCopy;
@@ -159,25 +160,64 @@ export function RemoveCopy({ copy, copies }: CopyProps): ReactNode {
   );
 }
 
-/** `original` is the volume whose earlier data the copy holds. */
+/** `original` is the volume whose earlier data the copy holds. Its services are stopped during the change. */
 export function RevertCopy({ copy, original }: { readonly copy: VolumeCopy; readonly original: string }): ReactNode {
   const [, navigate] = useLocation();
+  const services = [...useCluster().tables.service.values()].filter(
+    ({ volumes, isStopped }) => !isStopped && volumes.some((source) => matchesSource(source, original)),
+  );
+  const names = services.map(({ name }) => name);
+  const revert = async (signal: AbortSignal): Promise<void> => {
+    const send = (id: string, action: string, until: AbortSignal): Promise<void> =>
+      sendChange(`/skein/v1/services/${id}/${action}`, { signal: until });
+    try {
+      for (const { id } of services) await send(id, "stop", signal);
+      if (services.length > 0) await waitUntilUnmounted(copy, [original], signal);
+      await sendChange(getCopyPath(copy, "/revert"), { signal });
+    } finally {
+      // The services must also start again after a cancellation.
+      await Promise.all(services.map(({ id }) => send(id, "start", new AbortController().signal)));
+    }
+    navigate(getVolumePath(original));
+    setNotice(`${original} has its earlier data again. The replaced data is kept in a separate volume.`);
+  };
+  const commands = [
+    names.length > 0 && formatCommand("service stop", ...names),
+    formatCommand("volume revert", copy.Name, "--node", copy.Hostname),
+    names.length > 0 && formatCommand("service start", ...names),
+  ];
   return (
     <Action
       label="Return to this data"
       icon={Undo2}
       variant="danger"
       stack={copy.Stack ?? ""}
-      description={`Puts this data back into ${original} on ${copy.Hostname}. The service must be stopped. Its present data is kept in this volume.`}
-      command={formatCommand("volume revert", copy.Name, "--node", copy.Hostname)}
-      run={(signal) =>
-        sendChange(getCopyPath(copy, "/revert"), { signal }).then(() => navigate(getVolumePath(original)))
-      }
-    />
+      description={`Puts this data back into ${original} on ${copy.Hostname}, and keeps the present data in a separate volume.`}
+      command={commands.filter(Boolean).join(" && ")}
+      run={revert}
+    >
+      {names.length > 0 && (
+        <Callout level="warning">
+          All tasks of {names.join(", ")} stop, and then start again. Keep this page open until then.
+        </Callout>
+      )}
+    </Action>
   );
 }
 
 const stopPollMs = 500;
+
+async function waitUntilUnmounted(
+  { NodeID }: VolumeCopy,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (;;) {
+    const copies = await callApi<readonly VolumeCopy[]>(`${volumesPath}?node=${NodeID}`, { signal });
+    if (!copies.some(({ Name, Tasks }) => names.includes(Name) && Tasks.length > 0)) return;
+    await wait(stopPollMs, signal);
+  }
+}
 
 /** Resets all volumes of the member, so that it never starts with only some of them empty. */
 function ResetDialog({ copy, onClose }: { readonly copy: VolumeCopy; readonly onClose: () => void }): ReactNode {
@@ -191,11 +231,7 @@ function ResetDialog({ copy, onClose }: { readonly copy: VolumeCopy; readonly on
   const names = volumes?.map(({ Name }) => Name) ?? [];
   const reset = async (signal: AbortSignal): Promise<void> => {
     for (const volume of volumes ?? []) await callApi(getCopyPath(volume, "/reset"), { method: "POST", signal });
-    const isMounted = async (): Promise<boolean> =>
-      (await callApi<readonly VolumeCopy[]>(listPath, { signal })).some(
-        ({ Name, Tasks }) => names.includes(Name) && Tasks.length > 0,
-      );
-    while (await isMounted()) await wait(stopPollMs, signal);
+    await waitUntilUnmounted(copy, names, signal);
     for (const volume of volumes ?? []) await sendChange(getCopyPath(volume), { method: "DELETE", signal });
   };
   return (

@@ -1,10 +1,11 @@
 import { LifeBuoy } from "lucide-react";
 import type { ReactNode } from "react";
+import { Link } from "wouter";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { StandbyStatus } from "../../../../../model/api/volume-responses.ts";
 import type { BackupStatus, BackupSummary, RunSummary } from "../../../../../model/backup/api.ts";
 import { useCluster } from "../../data/live.ts";
-import { getVolumePath } from "../../data/navigation.ts";
+import { getServicePath, getVolumePath } from "../../data/navigation.ts";
 import { useRefreshingFetch } from "../../data/refresh.ts";
 import { BackupListCard, BackupSetupCard } from "../backup/backup-list.tsx";
 import { type RestoreOptions, useBackups } from "../backup/backup-table.tsx";
@@ -12,7 +13,8 @@ import { RestoreDialog, type RestoreKind } from "../backup/restore-dialog.tsx";
 import { BackUpNow } from "../backup/run-actions.tsx";
 import { getRunsVersion, RunBanners, RunTable, useRuns } from "../backup/runs.tsx";
 import { backupsPath, LastBackup } from "../backup/status.tsx";
-import { LoadingOrError } from "../common.tsx";
+import { Badge, LoadingOrError } from "../common.tsx";
+import { Callout } from "../resource/callout.tsx";
 import { Tabs } from "../tabs.tsx";
 import { DialogButton } from "../ui/dialog-button.tsx";
 import { MoveAction } from "./move.tsx";
@@ -27,13 +29,22 @@ interface ServiceVolumeProps {
   /** The service to which moves, backups and restores apply. */
   readonly service: LiveService;
   readonly initialStatuses: readonly BackupStatus[];
+  /** The names of all volumes in the cluster. */
+  readonly volumeNames: readonly string[];
   readonly tab: string;
   /** Shown above the tabs. */
   readonly children: ReactNode;
 }
 
 /** The page of a local volume that a replicated service mounts. */
-export function ServiceVolume({ copies, service, initialStatuses, tab, children }: ServiceVolumeProps): ReactNode {
+export function ServiceVolume({
+  copies,
+  service,
+  initialStatuses,
+  volumeNames,
+  tab,
+  children,
+}: ServiceVolumeProps): ReactNode {
   const [{ Name }] = copies;
   const runs = useRuns(service.id);
   const standbys = useStandbys(service, copies);
@@ -50,9 +61,11 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
   const isLost = !isAvailable && copies.some(isUnavailableCopy);
   // A later operation makes the success message of an earlier operation misleading.
   const relocatedAt = Date.parse(relocation?.StartedAt ?? "");
-  const isOutdated = ({ State, CreatedAt }: RunSummary): boolean =>
-    State === "complete" && (isLost || Date.parse(CreatedAt) < relocatedAt);
-  const shownRuns = runs.data?.filter((run) => !isOutdated(run)) ?? [];
+  // A revert replaces the volume with the previous data by a volume with a longer name.
+  const isReverted = (previous: string): boolean =>
+    volumeNames.some((name) => name !== previous && name.startsWith(previous));
+  const isOutdated = ({ State, CreatedAt, PreviousVolumes = [] }: RunSummary): boolean =>
+    State === "complete" && (isLost || Date.parse(CreatedAt) < relocatedAt || PreviousVolumes.some(isReverted));
   const isReplaced = runs.data?.some(
     ({ Kind, State, CreatedAt }) =>
       (Kind === "restore" || Kind === "recover") && State !== "failed" && Date.parse(CreatedAt) > relocatedAt,
@@ -81,8 +94,13 @@ export function ServiceVolume({ copies, service, initialStatuses, tab, children 
       <div className="storage-page">
         {children}
         <RequestErrors errors={errors} />
+        {service.isStopped && (
+          <Callout level="warning">
+            <Link href={getServicePath(service)}>{service.name}</Link> is stopped.
+          </Callout>
+        )}
         {showsRelocation && <RelocationBanner service={service} relocation={relocation} />}
-        <RunBanners runs={shownRuns} problems={status?.Problems ?? []} />
+        <RunBanners runs={runs.data ?? []} isOutdated={isOutdated} problems={status?.Problems ?? []} />
         {loaded === undefined && !errors.some(Boolean) && <LoadingOrError />}
         {loaded !== undefined && tab === "runs" && (
           <RunTable runs={loaded.runs} empty={`${service.name} has no recent backup runs.`} />
@@ -149,7 +167,13 @@ function SummaryWithBackups(props: SummaryProps & Pick<RestoreOptions, "target">
   return (
     <>
       {isIdle && <UnavailableBanner copies={copies} recover={recoverButton} />}
-      <VolumeSummary copies={copies} version={version} lastBackup={<LastBackup status={status} />}>
+      <VolumeSummary
+        copies={copies}
+        version={version}
+        lastBackup={
+          status && list.error !== "" ? <Badge tone="bad">cannot be read</Badge> : <LastBackup status={status} />
+        }
+      >
         <BackupListCard status={status} list={list} restore={{ service, target, getKind }} />
         <StandbyCard service={service} statuses={standbys} />
       </VolumeSummary>

@@ -13,7 +13,7 @@ import type { StandbyStatus } from "../../../../../model/api/volume-responses.ts
 import { getStandbyPolicy } from "../../../../../model/labels/features/standby.ts";
 import { toSentence } from "../../data/error-text.ts";
 import { sendChange, useRefreshingFetch } from "../../data/refresh.ts";
-import { type FetchState, useFetch } from "../../data/use-fetch.ts";
+import type { FetchState } from "../../data/use-fetch.ts";
 import { Action } from "../action.tsx";
 import { LoadingOrError } from "../common.tsx";
 import { Callout } from "../resource/callout.tsx";
@@ -38,7 +38,7 @@ interface StandbyCardProps {
 
 export function StandbyCard({ service, statuses }: StandbyCardProps): ReactNode {
   // The managers list a replica only once they have planned its first copy.
-  const { data, error } = useFetch<Service>(`/services/${service.id}`, service.updatedAt);
+  const { data, error } = useRefreshingFetch<Service>(`/services/${service.id}`);
   const isOn = statuses.length > 0 || (data && getStandbyPolicy(data.Spec) !== undefined);
   const settings = isOn !== undefined && (
     <DialogButton
