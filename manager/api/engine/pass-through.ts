@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { type Duplex, pipeline } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
+import { hasLostOutput } from "../../../base/io/engine-close.ts";
 import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { times } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
@@ -152,7 +153,7 @@ async function tunnel(proxyRequest: ProxyRequest, { socket, head, open }: Tunnel
   const { engine, path } = await resolveTarget(proxyRequest);
   const body = isBodyOnRequestStream ? await readRequestBody(request) : undefined;
   const first = Buffer.concat([serializeHead(request, path, body), body ?? Buffer.alloc(0), head]);
-  await pipeToEngine(engine, { socket, first, open });
+  await pipeToEngine(engine, { socket, first, open, onEnd: proxyRequest.engines.execStreams.track(path) });
 }
 
 /**
@@ -164,7 +165,8 @@ async function hijack(proxyRequest: ProxyRequest, open: Set<Duplex>): Promise<vo
   const { engine, path } = await resolveTarget(proxyRequest);
   const body = await readRequestBody(request);
   const first = Buffer.concat([serializeHead(request, path, body), body]);
-  await pipeToEngine(engine, { socket: detachSocket(request.socket), first, open });
+  const onEnd = proxyRequest.engines.execStreams.track(path);
+  await pipeToEngine(engine, { socket: detachSocket(request.socket), first, open, onEnd });
 }
 
 /**
@@ -198,27 +200,33 @@ function detachSocket(socket: Socket): Socket {
   return socket;
 }
 
+interface Relay extends Omit<Tunnel, "head"> {
+  /** The request, and any input that has arrived with it. */
+  readonly first: Buffer;
+  /** Only the first call counts. */
+  readonly onEnd: (outcome: "complete" | "cut") => void;
+}
+
 /**
  * Pipes data between the client and the engine until the engine closes. A half-close by the client is passed on to the
  * engine.
  */
-function pipeToEngine(
-  engine: Engine,
-  { socket, first, open }: { socket: Duplex; first: Buffer; open: Set<Duplex> },
-): Promise<void> {
+function pipeToEngine(engine: Engine, { socket, first, open, onEnd }: Relay): Promise<void> {
   return new Promise((resolve, reject) => {
-    if (socket.destroyed) return resolve();
+    if (socket.destroyed) return resolve(onEnd("complete"));
     const upstream = engine.connect();
     let isConnected = false;
     open.add(socket).add(upstream);
     const end = (): void => {
       open.delete(socket);
       open.delete(upstream);
+      onEnd("complete");
       resolve();
     };
     upstream.once("error", (error) => {
-      if (isConnected) socket.destroy();
-      else reject(toEngineUnavailableError(error));
+      if (!isConnected) return reject(toEngineUnavailableError(error));
+      onEnd(!upstream.readableEnded && hasLostOutput(upstream, error) ? "cut" : "complete");
+      socket.end(() => socket.destroy());
     });
     upstream.once("connect", () => {
       isConnected = true;

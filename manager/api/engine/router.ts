@@ -4,6 +4,7 @@ import type { Caller } from "../../../model/cluster/access.ts";
 import type { Call, ClusterClient } from "../call.ts";
 import { tryCluster } from "../forwarding/try-cluster.ts";
 import { createEngine, type Engine } from "./engine.ts";
+import { ExecStreams } from "./exec-streams.ts";
 import { restrictEngine } from "./restricted-engine.ts";
 import { restrictTarget } from "./restricted-target.ts";
 import { type EngineTarget, normalizeUrl, targetUrlPattern } from "./target.ts";
@@ -25,6 +26,7 @@ interface RouterContext extends ClusterClient {
  * This makes `docker exec`, `logs`, `cp` and similar commands work for every task from any manager.
  */
 export class EngineRouter {
+  readonly execStreams = new ExecStreams();
   readonly #context: RouterContext;
   readonly #remoteEngines = new Map<NodeId, Engine>();
   /**
@@ -43,8 +45,12 @@ export class EngineRouter {
    */
   async resolveTarget(url: string, caller: Caller, signal: AbortSignal): Promise<EngineTarget> {
     const objects = this.#getVisibleObjects(caller);
-    if (caller.role === "admin") return await this.#resolveTarget(url, objects, signal);
-    return await restrictTarget(await this.#resolveTarget(normalizeUrl(url), objects, signal), objects, signal);
+    const target =
+      caller.role === "admin"
+        ? await this.#resolveTarget(url, objects, signal)
+        : await restrictTarget(await this.#resolveTarget(normalizeUrl(url), objects, signal), objects, signal);
+    await this.execStreams.checkInspection(target, signal);
+    return target;
   }
 
   /** Returns the local engine, restricted to the caller's permissions. */

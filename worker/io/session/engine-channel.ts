@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { finished } from "node:stream/promises";
 import { SkeinError } from "../../../base/error.ts";
+import { hasLostOutput } from "../../../base/io/engine-close.ts";
 import { forward } from "../../../base/io/forward.ts";
 import { engineChannel } from "../../../model/node/channel.ts";
 import type { ChannelHandlers } from "./channels.ts";
@@ -16,7 +17,11 @@ export function createEngineHandlers(engineSocket: string): ChannelHandlers {
       try {
         await once(engine, "connect");
         stream.write(Buffer.of(1));
-        engine.on("error", (error) => stream.destroy(error)).pipe(stream);
+        engine.pipe(stream);
+        engine.on("error", (error) => {
+          if (!engine.readableEnded && hasLostOutput(engine, error)) stream.destroy(error);
+          else if (!stream.writableEnded) stream.end();
+        });
         // A command may exit while its input is still open. The remaining input is then discarded.
         engine.once("close", () => stream.resume());
         stream.once("end", () => engine.end());
