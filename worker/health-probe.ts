@@ -1,5 +1,7 @@
-import type { MonotonicTime } from "../base/clock.ts";
+import { type MonotonicTime, never } from "../base/clock.ts";
+import { times } from "../base/limit.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
+import type { CheckResult } from "../model/task/checks.ts";
 import type { AwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
 
@@ -20,6 +22,30 @@ const probeDelayMs = { first: 250, max: 5_000 } as const;
 export function getProbeTime(startedAt: MonotonicTime, last: HealthProbe | undefined): MonotonicTime {
   const at = last?.at ?? startedAt;
   return at + Math.min(probeDelayMs.first + Math.max(0, at - startedAt) / 8, probeDelayMs.max);
+}
+
+const recheckMs = 2_000;
+
+interface ProbedTask {
+  readonly container?: Pick<ContainerStatus, "health">;
+  readonly healthProbe?: HealthProbe;
+  readonly startedAt?: MonotonicTime;
+}
+
+/**
+ * One early pass proves little, so a running task is checked again during the default monitor period, and for as long as
+ * it fails. The engine's own first result ends that.
+ */
+export function getRecheckTime({ container, healthProbe, startedAt }: ProbedTask): MonotonicTime {
+  if (container?.health !== "starting" || healthProbe === undefined || startedAt === undefined) return never;
+  const at = healthProbe.at + recheckMs;
+  return healthProbe.hasPassed && at > startedAt + times.updateMonitorMs ? never : at;
+}
+
+/** A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. It stops no traffic. */
+export function getRecheckFailure({ container, healthProbe }: ProbedTask): CheckResult | undefined {
+  if (container?.health !== "starting" || healthProbe?.hasPassed !== false) return undefined;
+  return { isPassing: false, output: "the health check passed at first, but fails now", keepsTraffic: true };
 }
 
 /**

@@ -16,7 +16,7 @@ import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import { awaitsFirstProbe, getCheckResults } from "./checks.ts";
 import type { ContainerStatus } from "./container.ts";
 import { getFullDiskDelay, withoutBlocker } from "./full-disk-restart.ts";
-import { getProbePorts, getProbeTime, type HealthProbe } from "./health-probe.ts";
+import { getProbePorts, getProbeTime, getRecheckFailure, getRecheckTime, type HealthProbe } from "./health-probe.ts";
 import { decideResume, hasJustResumed, interruptedError } from "./interruption.ts";
 import { decideRestart, type LocalReport, leaderlessGraceMs } from "./local-restart.ts";
 import { listKeptVolumes, listUntrackedData } from "./replica-data.ts";
@@ -339,7 +339,7 @@ function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): 
   const { container } = context;
   if (container === undefined) return reportMissingContainer(context);
   if (container.state !== "running") return resumeOnFullDisk(context, item, now) ?? reportExit(context, container, now);
-  if (context.report !== undefined && !isSame(context.report.checks, getCheckResults(context))) {
+  if (context.report !== undefined && !isSame(context.report.checks, getReportedChecks(context))) {
     const { closedPorts } = context.report;
     return reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) });
   }
@@ -352,11 +352,18 @@ function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): 
   const routes = getRouteReadiness(context, item);
   if (routes === undefined) return { do: "check", ports: listCheckedPorts(item) };
   const { closedPorts } = routes;
-  return hasUnreportedNames(context) ||
-    hasUnreportedVolumes(context) ||
-    !isSame(context.report?.closedPorts, closedPorts)
-    ? reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) })
-    : awaitNextCheck(item, routes, now);
+  if (hasUnreportedNames(context) || hasUnreportedVolumes(context) || !isSame(context.report?.closedPorts, closedPorts))
+    return reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) });
+  const recheckAt = getRecheckTime(context);
+  if (now >= recheckAt) return { do: "probe", ports: undefined };
+  const next = awaitNextCheck(item, routes, now);
+  return next.do === "wait" ? { ...next, until: Math.min(next.until, recheckAt) } : next;
+}
+
+function getReportedChecks(context: TaskContext): CheckResults | undefined {
+  const results = getCheckResults(context);
+  const ready = results?.ready === undefined ? getRecheckFailure(context) : undefined;
+  return ready === undefined ? results : { ...results, ready };
 }
 
 function hasUnreportedVolumes(context: TaskContext): boolean {
@@ -532,7 +539,7 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
   const { item, container, report } = context;
   const hostPorts = item?.ports.filter((port) => port.PublishMode === "host") ?? [];
   const containerId = container?.id ?? report?.containerId;
-  const checks = update.state === "running" ? getCheckResults(context) : undefined;
+  const checks = update.state === "running" ? getReportedChecks(context) : undefined;
   const keptVolumes = listKeptVolumes(context);
   return {
     taskId: assertPresent(item, "the assignment of a reported task").id,

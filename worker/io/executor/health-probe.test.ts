@@ -43,3 +43,16 @@ test("does not run the check while only a temporary server listens on the loopba
   openPorts.mockReturnValue([{ address: "0.0.0.0", port: 5432 }]);
   await harness.untilState("t1", "running");
 });
+
+test("reports a task as unready while its check fails after an early pass, until the engine has a result", async () => {
+  const { engine, harness } = await start([]);
+  const getReady = () => harness.leader.lastOf("t1")?.checks?.ready;
+  engine.isHealthCheckPassing = true;
+  await harness.untilState("t1", "running");
+  engine.isHealthCheckPassing = false;
+  await until("the failure", () => getReady() !== undefined);
+  expect(getReady()).toMatchObject({ isPassing: false, keepsTraffic: true });
+  engine.setHealth(name, "healthy");
+  await until("the recovery", () => getReady() === undefined);
+  expect(harness.leader.lastOf("t1")?.state).toBe("running");
+});
