@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { formatDateTime } from "../components/format.ts";
 import { toSentence } from "./error-text.ts";
 
 test.each([
@@ -25,4 +26,9 @@ test.each([
   "",
 ])("keeps names, a program's output and commands without a control: %s", (message) => {
   expect(toSentence(message)).toBe(message);
+});
+
+test("shows a time in the browser's time zone", () => {
+  const time = "2027-01-08T14:51:36.801Z";
+  expect(toSentence(`the copy is from ${time}`)).toBe(`The copy is from ${formatDateTime(time)}.`);
 });

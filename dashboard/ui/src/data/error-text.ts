@@ -1,4 +1,5 @@
 import { getErrorMessage } from "../../../../base/error.ts";
+import { formatDateTime } from "../components/format.ts";
 
 /*
  * The managers write one message for every client, and its advice names CLI commands and flags. This module replaces
@@ -114,6 +115,7 @@ function replaceCliAdvice(message: string): string {
     .replace(/\badd --force$/, "select “Force the removal”")
     .replace(/\bpass --compose-project ([\w-]+)/g, "enter $1 under “Compose project”")
     .replace(/(\b(?:Acme|Dns|Proxy)\w+) \(--[a-z-]+\)/g, "$1")
+    .replace(/(?<=\b(?:from|at|after|since|until) )\d{4}-\d\d-\d\dT[\d:.]+Z/g, formatDateTime)
     .replace(flagAdvice, (match, word: string, flag: string) => {
       const field = fieldsByFlag.get(flag);
       return field === undefined ? match : `${word === "add" || word === "pass" ? "use" : word} “${field}”`;
