@@ -14,6 +14,7 @@ import type { ContainerStatus } from "./container.ts";
 export interface HealthProbe {
   readonly at: MonotonicTime;
   readonly hasPassed: boolean;
+  readonly firstPassedAt?: MonotonicTime | undefined;
 }
 
 const probeDelayMs = { first: 250, max: 5_000 } as const;
@@ -29,22 +30,22 @@ const recheckMs = 2_000;
 interface ProbedTask {
   readonly container?: Pick<ContainerStatus, "health">;
   readonly healthProbe?: HealthProbe;
-  readonly startedAt?: MonotonicTime;
 }
 
 /**
  * One early pass proves little, so a running task is checked again during the default monitor period, and for as long as
  * it fails. The engine's own first result ends that.
  */
-export function getRecheckTime({ container, healthProbe, startedAt }: ProbedTask): MonotonicTime {
-  if (container?.health !== "starting" || healthProbe === undefined || startedAt === undefined) return never;
+export function getRecheckTime({ container, healthProbe }: ProbedTask): MonotonicTime {
+  if (container?.health !== "starting" || healthProbe?.firstPassedAt === undefined) return never;
   const at = healthProbe.at + recheckMs;
-  return healthProbe.hasPassed && at > startedAt + times.updateMonitorMs ? never : at;
+  return healthProbe.hasPassed && at > healthProbe.firstPassedAt + times.updateMonitorMs ? never : at;
 }
 
 /** A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. It stops no traffic. */
 export function getRecheckFailure({ container, healthProbe }: ProbedTask): CheckResult | undefined {
-  if (container?.health !== "starting" || healthProbe?.hasPassed !== false) return undefined;
+  if (container?.health !== "starting" || healthProbe?.firstPassedAt === undefined || healthProbe.hasPassed)
+    return undefined;
   return { isPassing: false, output: "the health check passed at first, but fails now", keepsTraffic: true };
 }
 

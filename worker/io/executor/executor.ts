@@ -345,7 +345,9 @@ export class Executor {
     const hasPassed =
       (ports === undefined || isContainerListening(ports, { directory, openPorts })) &&
       (await engine.passesHealthCheck(record.requireContainer(), signal).catch(() => false));
-    record.update({ healthProbe: { at: clock.monotonic(), hasPassed } });
+    const at = clock.monotonic();
+    const firstPassedAt = record.context.healthProbe?.firstPassedAt ?? (hasPassed ? at : undefined);
+    record.update({ healthProbe: { at, hasPassed, firstPassedAt } });
   }
 
   #inspectSignal(record: TaskRecord, stop: StopProgress): void {

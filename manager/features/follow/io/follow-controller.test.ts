@@ -245,8 +245,8 @@ test("reports a network error only when it repeats", async () => {
 });
 
 test.each([
-  [pinned(1), { Labels: { "skein.follow": "5" } }, '"5" is not "off" or an interval from 10s to 168h'],
-  [pinned(1), { Labels: { "skein.follow": "1s" } }, "an interval from 10s to 168h"],
+  [pinned(1), { Labels: { "skein.follow": "5" } }, '"5" is not "off" or a duration from 10s to 168h'],
+  [pinned(1), { Labels: { "skein.follow": "1s" } }, "a duration from 10s to 168h"],
   [`app@${digest(1)}`, {}, "has no tag to follow"],
   [pinned(1), { Mode: { ReplicatedJob: {} } }, "every update would run this job again"],
 ])("rejects automatic image updates for a service that does not support them (%#)", (image, more, message) => {
