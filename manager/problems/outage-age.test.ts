@@ -36,6 +36,28 @@ test("dates a crash loop from its first crash, although the task history is shor
   expect(problems()).toMatchObject([{ since: later }]);
 });
 
+test("keeps the age of a crash loop after an update, but not after a stop", () => {
+  const { play, endTask, problems } = createCluster("create web");
+  const since = endTask("failed:1");
+  endTask("failed:1");
+  play("update web image=web:2 onfail=continue", "work");
+  endTask("failed:1");
+  expect(problems()).toMatchObject([{ since }]);
+  play("stop web", "work", "wait 3600000", "start web");
+  const later = endTask("failed:1");
+  expect(problems()).toMatchObject([{ since: later }]);
+});
+
+test("keeps the age of a node's outage after an update", () => {
+  const { play, problems } = createCluster("nodes w1", "create web constraint=node.hostname==w1", "work", "kill w1");
+  const getStart = () => problems().find(({ about }) => about.name === "web")?.since;
+  const since = assertPresent(getStart(), "a problem");
+  play("wait 300000");
+  expect(getStart()).toBe(since);
+  play("update web image=web:2", "wait 1000");
+  expect(getStart()).toBe(since);
+});
+
 test("reports a scheduled job that is retried forever, and gives the reason for each skipped run", () => {
   const { play, endTask, problems, listRuns } = createCluster(
     "history 2",

@@ -140,10 +140,10 @@ function checkMissingTasks(
   const some = hasUnconfirmed ? "are confirmed as running" : "are running";
   return {
     level: running === 0 ? "error" : "warning",
-    state: running === 0 ? "not running" : "degraded",
+    state: running > 0 ? "degraded" : hasUnconfirmed ? "unknown" : "not running",
     title: running === 0 ? `${name} ${none}` : `${name}: ${running} of ${desired} tasks ${some}`,
     cause,
-    since: task.away ?? (isDesiredAlive(task) ? getFailureStartTime(task) : task.status.timestamp),
+    since: task.away ?? (isDesiredAlive(task) ? getFailureStartTime(task, tasks) : task.status.timestamp),
     command: `skein service ${suggestCommand(task)} ${name}`,
     ...getNextStep(view, task, tasks),
     ...getUnavailableVolumes(view, service, task),
@@ -333,15 +333,24 @@ function checkCrashLoop(view: View, name: string, tasks: readonly Task[], now: I
       state: "failing",
       title: `Tasks of ${name} are failing repeatedly`,
       cause: getError(unstableTask),
-      since: getFailureStartTime(unstableTask),
+      since: getFailureStartTime(unstableTask, tasks),
       command: `skein service logs ${name}`,
       ...getNextStep(view, unstableTask, tasks),
     }
   );
 }
 
-function getFailureStartTime({ restart, meta }: Task): Instant {
-  return restart?.since ?? meta.createdAt;
+/** An update replaces the tasks of an outage, and their restart records with them, so the earlier tasks count too. */
+function getFailureStartTime(task: Task, tasks: readonly Task[]): Instant {
+  let start = task.restart?.since ?? task.meta.createdAt;
+  for (const { away, status, restart, stoppingSince, meta } of getPreviousTasks(task, tasks)) {
+    if (away !== undefined) return Math.min(start, away);
+    const isGap = start - (stoppingSince ?? status.timestamp) > startTimeoutMs;
+    if (isGap || (status.runningAt !== undefined && (status.state !== "failed" || getRunMs(status) >= startTimeoutMs)))
+      break;
+    start = Math.min(start, restart?.since ?? (status.runningAt === undefined ? meta.createdAt : status.timestamp));
+  }
+  return start;
 }
 
 /** Returns the slot's earlier tasks, newest first. */
