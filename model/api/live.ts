@@ -83,6 +83,8 @@ export interface LiveService {
   readonly configs: readonly string[];
   readonly volumes: readonly string[];
   readonly revision: number;
+  /** Like `updatedAt`, except that the runs of a scheduled job do not count. */
+  readonly changedAt: Instant;
   readonly updatedAt: Instant;
 }
 

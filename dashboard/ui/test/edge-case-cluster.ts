@@ -71,6 +71,7 @@ export function edgeCaseCluster(): Change[] {
       state: "paused",
       startedAt: at - 3 * minute,
       message: "update paused due to failure or early termination of task abcdefghijklmnopqrstuvwxy",
+      failure: { cause: "task: non-zero exit (1)" },
     } as const,
   };
   const single = service("single", "", "registry", { Mode: { Replicated: { Replicas: 1 } } }, "registry:2");

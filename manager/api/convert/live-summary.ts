@@ -184,6 +184,7 @@ function summarizeService(service: Service): LiveService | undefined {
     configs: (ContainerSpec.Configs ?? []).map(({ ConfigID }) => ConfigID),
     volumes: (ContainerSpec.Mounts ?? []).flatMap(({ Type, Source }) => (Type === "volume" && Source ? [Source] : [])),
     revision: getCurrentRevision(service).number,
+    changedAt: runs === undefined ? meta.updatedAt : getCurrentRevision(service).at,
     updatedAt: meta.updatedAt,
   };
 }

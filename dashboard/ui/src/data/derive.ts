@@ -67,12 +67,12 @@ export function getClusterName(cluster: Cluster): string {
 }
 
 export function getClusterHealth(cluster: Cluster): { readonly tone: Tone; readonly label: string } {
-  const { problems, leaderless, disconnectedSince, managers } = cluster;
+  const { problems, leaderless, disconnectedSince, hasHeartbeat } = cluster;
   if (disconnectedSince !== undefined) return { tone: "bad", label: "Offline" };
   if (leaderless !== undefined) return { tone: "bad", label: "No leader" };
   // The managers' status arrives after the rows, and much later if the cluster has no leader.
   if (problems.length === 0)
-    return managers.length === 0 ? { tone: "off", label: "Checking…" } : { tone: "good", label: "Healthy" };
+    return hasHeartbeat ? { tone: "good", label: "Healthy" } : { tone: "off", label: "Checking…" };
   const tone = problems.some(({ level }) => level === "error") ? "bad" : "busy";
   return { tone, label: pluralize(problems.length, "problem") };
 }

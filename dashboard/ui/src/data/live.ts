@@ -18,8 +18,9 @@ export interface Cluster {
   readonly draftKey?: string | undefined;
   /** Empty if no admin has named the cluster. */
   readonly name: string;
-  /** Empty until the leader has responded. */
   readonly managers: readonly LiveManager[];
+  /** False until the first heartbeat, which reports whether the cluster has a leader. */
+  readonly hasHeartbeat: boolean;
   /** The reason why the cluster has no leader, and when that was first reported. Undefined while there is a leader. */
   readonly leaderless: { readonly reason: string; readonly since: number } | undefined;
   /** True if the user is not signed in or their access was revoked. */
@@ -56,6 +57,7 @@ class LiveStore {
     version: "",
     name: "",
     managers: [],
+    hasHeartbeat: false,
     leaderless: undefined,
     isSignedOut: false,
     isLoaded: false,
@@ -136,7 +138,13 @@ class LiveStore {
       case "alive": {
         const { now, managers = [], leaderless: reason } = line;
         const leaderless = reason === undefined ? undefined : { reason, since: this.#cluster.leaderless?.since ?? now };
-        this.#update({ disconnectedSince: undefined, clockOffset: now - Date.now(), managers, leaderless });
+        this.#update({
+          disconnectedSince: undefined,
+          clockOffset: now - Date.now(),
+          managers,
+          leaderless,
+          hasHeartbeat: true,
+        });
       }
     }
   }

@@ -135,7 +135,7 @@ test("shows the log of a failed release command during a deploy", async () => {
   await expect.poll(() => planned.rows.serviceByName("blog_web"), { timeout: 20_000 }).toBeDefined();
   planned.play("work", "report blog_web.release-a=failed:1");
   writeFailureLog("blog_web");
-  await user.waitForText("Log of the release command of blog_web:");
-  await user.waitForText(`| ${hostileLine}`);
+  await user.waitForText("Last log lines of the failed task");
+  await user.waitForText(hostileLine);
   expect(await page.locator("main img").count()).toBe(0);
 });

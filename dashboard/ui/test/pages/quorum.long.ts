@@ -31,7 +31,7 @@ test("never looks healthy from the first manager failure until the managers have
 
   await m2.stop();
   await user.waitForText("The cluster has no leader");
-  await user.waitForText("last seen ready");
+  expect(await page.locator(".tiles .good").count()).toBe(0);
   for (const path of ["/", "/alerts", "/nodes", "/services"]) {
     await user.visit(path);
     expect(await page.locator("body").textContent(), path).not.toMatch(/Healthy|No problems detected|No alerts/);

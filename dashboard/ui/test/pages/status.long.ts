@@ -52,6 +52,25 @@ test("shows a half-applied stack as the CLI does, until the stack is rolled back
   expect(await planned.skein("stack", "ls")).not.toContain("revision");
 });
 
+test("shows a stopped service in its stack's state, and ignores completed services and scheduled runs", async () => {
+  planned.play(...["web", "db", "init restart=none"].map((name) => `create shop_${name} ${inStack("shop")}`));
+  planned.play(`create shop_report job=1:1 label=skein.schedule=*~*~*~*~* ${inStack("shop")}`);
+  planned.play("work", "report shop_init.1a=complete", "wait 1000");
+  const createdAt = new Date(planned.rows.serviceByName("shop_report")?.meta.createdAt ?? 0).toISOString();
+  planned.play("wait 60000", "work");
+  await open("/services");
+  await getRow(/^init/).getByText("completed").waitFor();
+  expect(
+    await getRow(/^report/)
+      .locator("time")
+      .getAttribute("datetime"),
+  ).toBe(createdAt);
+  await user.open("Stacks");
+  await getRow(/^shop healthy 4 2\/2/).waitFor();
+  planned.play("stop shop_db", "work");
+  await getRow(/^shop 1 stopped/).waitFor();
+});
+
 test("gives the cause for each route without backends", async () => {
   planned.play(`create idle replicas=0 ${withRoute("idle.test")}`, `create paused ${withRoute("paused.test")}`);
   planned.play("stop paused", `create picky constraint=node.hostname==none ${withRoute("picky.test")}`);

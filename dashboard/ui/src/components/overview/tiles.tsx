@@ -20,7 +20,6 @@ export function Tiles({
   const health = getClusterHealth(cluster);
   // Without a leader, no manager notices a failure, so the last known states must not look fine.
   const isStale = cluster.leaderless !== undefined || cluster.disconnectedSince !== undefined;
-  const good = isStale ? "off" : "good";
   const nodes = [...cluster.tables.node.values()];
   const readyNodes = nodes.filter(({ state }) => state === "ready");
   const managers = nodes.filter(({ isManager }) => isManager).length;
@@ -38,10 +37,10 @@ export function Tiles({
       >
         {health.tone === "good"
           ? "No problems detected"
-          : isStale
-            ? "Data may be stale"
-            : cluster.problems.length > 0
-              ? describeAffectedObjects(cluster)
+          : cluster.problems.length > 0
+            ? describeAffectedObjects(cluster)
+            : isStale
+              ? "Data may be stale"
               : "Waiting for the leader"}
       </Tile>
       <Tile
@@ -49,9 +48,10 @@ export function Tiles({
         title="Nodes"
         href="/nodes"
         value={readyNodes.length}
-        suffix={`of ${nodes.length} ${isStale ? "last seen " : ""}ready`}
+        suffix={`of ${nodes.length} ready`}
+        isStale={isStale}
         parts={[
-          [good, readyNodes.length],
+          ["good", readyNodes.length],
           ["bad", nodes.length - readyNodes.length],
         ]}
       >
@@ -62,11 +62,9 @@ export function Tiles({
         title="Services"
         href="/services"
         value={tones.filter((tone) => tone === "good").length}
-        suffix={`of ${services.length - idleCount} ${isStale ? "last seen " : ""}healthy`}
-        parts={(["good", "busy", "bad"] as const).map((tone) => [
-          tone === "good" ? good : tone,
-          tones.filter((other) => other === tone).length,
-        ])}
+        suffix={`of ${services.length - idleCount} healthy`}
+        isStale={isStale}
+        parts={(["good", "busy", "bad"] as const).map((tone) => [tone, tones.filter((other) => other === tone).length])}
       >
         {pluralize(
           rows.reduce((sum, row) => sum + row.running, 0),
@@ -128,12 +126,13 @@ interface TileProps {
   readonly href?: string;
   readonly value: ReactNode;
   readonly suffix?: string;
+  readonly isStale?: boolean;
   /** The bar's segments, each with its relative size. */
   readonly parts: readonly (readonly [Tone | "used" | "free", number])[];
   readonly children: ReactNode;
 }
 
-function Tile({ icon: Icon, title, href, value, suffix, parts, children }: TileProps): ReactNode {
+function Tile({ icon: Icon, title, href, value, suffix, isStale, parts, children }: TileProps): ReactNode {
   const total = parts.reduce((sum, [, size]) => sum + size, 0);
   return (
     <li className="card">
@@ -148,12 +147,14 @@ function Tile({ icon: Icon, title, href, value, suffix, parts, children }: TileP
         <Icon />
       </div>
       <div>
-        <b>{value}</b> <small>{suffix}</small>
+        <b className={isStale ? "soft" : undefined}>{value}</b> <small>{suffix}</small>
       </div>
       <div className="bar" aria-hidden="true">
-        {parts.map(
-          ([tone, size]) => size > 0 && <i key={tone} className={tone} style={{ width: `${(size / total) * 100}%` }} />,
-        )}
+        {!isStale &&
+          parts.map(
+            ([tone, size]) =>
+              size > 0 && <i key={tone} className={tone} style={{ width: `${(size / total) * 100}%` }} />,
+          )}
       </div>
       <small>{children}</small>
     </li>

@@ -32,8 +32,9 @@ function describeSideProblem({ level, topic }: Problem): string {
   return topic === undefined ? noun : `${topicNames[topic]} ${noun}`;
 }
 
-function getServiceActivity({ tasks, running, desired }: ServiceRow): State {
-  if (tasks.length === 0 && running === 0) return ["off", "no tasks"];
+function getServiceActivity({ service, tasks, running, desired }: ServiceRow): State {
+  // The managers report an empty slot as a problem, unless its task was meant to exit.
+  if (tasks.length === 0) return ["off", (service.replicas ?? 0) > 0 ? "completed" : "no tasks"];
   if (running < desired || running === 0) return ["busy", desired === 0 ? "stopping" : "starting"];
   return tasks.some(({ isReady, isAway }) => isReady === false && !isAway)
     ? ["busy", "not ready"]

@@ -120,7 +120,7 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
         )}
       </td>
       <td className="soft">
-        <RelativeTime at={service.updatedAt} /> ago
+        <RelativeTime at={service.changedAt} /> ago
       </td>
     </tr>
   );

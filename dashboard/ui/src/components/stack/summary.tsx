@@ -1,11 +1,12 @@
 import type { ReactNode } from "react";
 import type { RouteSummary } from "../../../../../model/api/route-responses.ts";
 import { isJob, type ServiceRow } from "../../data/derive.ts";
+import { live } from "../../data/live.ts";
 import { useProblems } from "../../data/problems.ts";
 import { Badge, type Tone } from "../common.tsx";
 import { LinkedBadge, ProblemBadge } from "../problem/problems.tsx";
 import { RouteUrl } from "../route/route-url.tsx";
-import { getServiceState } from "../service/service-state.ts";
+import { findWorstProblem, getServiceState } from "../service/service-state.ts";
 import { Timestamp } from "../volume/shared.tsx";
 
 interface RowsProps {
@@ -23,7 +24,10 @@ export function StackHealth({ rows }: RowsProps): ReactNode {
     return <LinkedBadge problem={revision}>{revision.state}</LinkedBadge>;
   const [tone, label] = getActivity(rows);
   const badge = <Badge tone={tone}>{label}</Badge>;
-  return stack === undefined ? badge : <ProblemBadge about={{ stack }}>{badge}</ProblemBadge>;
+  // An update in progress explains the stack's warnings.
+  const isUpdating =
+    worst?.level !== "error" && rows.some(({ service }) => service.update?.state.endsWith("completed") === false);
+  return stack === undefined || isUpdating ? badge : <ProblemBadge about={{ stack }}>{badge}</ProblemBadge>;
 }
 
 function getActivity(rows: readonly ServiceRow[]): readonly [Tone, string] {
@@ -34,12 +38,17 @@ function getActivity(rows: readonly ServiceRow[]): readonly [Tone, string] {
   const active = rows.filter(({ service }) => !service.isStopped && service.replicas !== 0);
   // `stack stop` skips finished jobs.
   const isStopped = active.length < rows.length && active.every((row) => isJob(row.service) && row.running === 0);
-  return isStopped ? ["off", "stopped"] : ["good", "healthy"];
+  if (isStopped) return ["off", "stopped"];
+  const stoppedCount = rows.filter(({ service }) => service.isStopped).length;
+  return stoppedCount > 0 ? ["off", `${stoppedCount} stopped`] : ["good", "healthy"];
 }
 
-/** Jobs are not counted, because their tasks are expected to exit. */
+/** Jobs and services that have completed are not counted, because their tasks are expected to exit. */
 function countTasks(rows: readonly ServiceRow[]): Pick<ServiceRow, "running" | "desired"> {
-  const services = rows.filter(({ service }) => !isJob(service));
+  const cluster = live.snapshot();
+  const services = rows.filter(
+    (row) => !isJob(row.service) && (row.tasks.length > 0 || findWorstProblem(cluster, row) !== undefined),
+  );
   const sum = (field: "running" | "desired"): number => services.reduce((total, row) => total + row[field], 0);
   return { running: sum("running"), desired: sum("desired") };
 }
@@ -50,7 +59,7 @@ export function formatTaskCount(rows: readonly ServiceRow[]): string {
 }
 
 export function LastChange({ rows }: RowsProps): ReactNode {
-  const at = rows.reduce((latest, { service }) => Math.max(latest, service.updatedAt), 0);
+  const at = rows.reduce((latest, { service }) => Math.max(latest, service.changedAt), 0);
   return rows.length > 0 && <Timestamp at={new Date(at).toISOString()} />;
 }
 
