@@ -93,7 +93,6 @@ export function finishRun(draft: Draft, run: BackupRun, { now, error }: { now: I
       "outsideData",
       "repositoryWarning",
       "directory",
-      "localWarning",
     ]),
     state: error === undefined ? "complete" : "failed",
     endedAt: now,
