@@ -56,11 +56,13 @@ const slowFiles: readonly string[] = [
   "manager/io/rpc/malformed-messages.test.ts",
   "overlay-net/io/host-variants.test.ts",
   "raft/io/snapshot/transfer.test.ts",
+  "test/cluster/services/restore-points.test.ts",
   "test/cluster/transport/slow-link.test.ts",
   "test/docs/examples.test.ts",
   "test/parser-limits/cli-parsers.test.ts",
   "test/parser-limits/parsers.test.ts",
   "worker/features/backups/restic/deleted-files.test.ts",
+  "worker/features/standby/snapshot.test.ts",
 ];
 
 /**

@@ -7,7 +7,7 @@ export const commandLines: readonly string[] = `
   node ls, node ps $NODE, node logs $NODE, node inspect self, node inspect --pretty self, node outage self
   service ls, service ps --no-trunc shop_db, service inspect shop_db job, service inspect --pretty shop_db job
   service explain shop_db, service history shop_db, service logs shop_db, logs shop, exec absent true, service runs job
-  stack ls, stack ps --no-trunc shop, stack services shop, stack history shop, stack export shop, stack logs shop
+  stack ls, stack schema, stack ps --no-trunc shop, stack services shop, stack history shop, stack export shop, stack logs shop
   stack deploy --dry-run --resolve-image never shop
   secret ls, secret inspect shop_key, secret inspect --pretty shop_key
   config ls, config inspect shop_site, config inspect --pretty shop_site
