@@ -219,6 +219,8 @@ export interface StackServiceStatus {
   /** `pending`: the revision has not reached the service. `held`: its canary tasks are waiting for promotion. */
   readonly State: "pending" | "updating" | "monitoring" | "held" | "converged" | "failed";
   readonly Message?: string;
+  /** The number of stored tasks that have failed since the revision has changed the service. Absent if there are none. */
+  readonly FailedTasks?: number;
   /** The stack revisions that the service runs now: none if its tasks have failed, several during an update, and 0 for a spec from no kept revision. */
   readonly Runs: readonly number[];
   /** Absent if the service does not exist. */

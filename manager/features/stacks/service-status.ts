@@ -32,15 +32,25 @@ export function describeServices(deploy: Deploy, input: DecisionInput): readonly
     .flatMap((step) => (step.kind === "write" ? (entries.get(step.name) ?? []) : []))
     .map((entry) => {
       const service = findStackService(view, stack, entry.name);
+      const FailedTasks = service && entry.effect !== "keep" ? countFailedTasks(view, deploy, service) : 0;
       return {
         Name: entry.name,
         ...(service && { ID: service.id }),
         Image: getSpec(view, entry).TaskTemplate.ContainerSpec.Image,
         Effect: entry.effect,
         ...(written.has(entry.name) ? describeState(deploy, entry, service, input) : { State: "pending" }),
+        ...(FailedTasks > 0 && { FailedTasks }),
         ...(service === undefined ? { Runs: [] } : describeTasks(view, service, findRevision)),
       };
     });
+}
+
+/** A single crash does not fail a revision that has succeeded, but a second crash can. */
+function countFailedTasks(view: View, { revision }: Deploy, service: ConfiguredService): number {
+  if (isJob(service.spec)) return 0;
+  return [...view.tasksOfService(service.id)].filter(
+    ({ meta, status }) => status.state === "failed" && meta.createdAt >= revision.createdAt,
+  ).length;
 }
 
 /** Returns the revisions of the stack's services that are not part of this revision. */

@@ -185,6 +185,7 @@ test("shows the progress of an update, and rolls it back", async () => {
   await user.visit("/stacks/pasted/history/1");
   await user.press("Edit and deploy");
   await user.paste(stackFile(2));
+  await page.getByLabel("Roll the stack back if the deploy fails").uncheck();
   expect((await user.plan()).filter((line) => !line.startsWith("keep"))).toEqual(["restart service pasted_page"]);
   await user.press("Deploy");
   await user.waitForText("1 of 2 tasks replaced");

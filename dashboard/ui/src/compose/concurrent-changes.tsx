@@ -42,7 +42,7 @@ export function ConcurrentChangesNotice({ stack, text, onMerge }: NoticeProps): 
   return (
     <Callout level="blocked">
       <b>{text}</b> Deploying this file can undo those changes.{" "}
-      <Link href={`${getStackPath(stack)}/history`}>View the history</Link>
+      <Link href={`${getStackPath(stack)}/history`}>View the history</Link>{" "}
       {onMerge && (
         <button type="button" className="small" onClick={onMerge}>
           Add those changes to my draft
@@ -59,7 +59,7 @@ export async function mergeDraft(stack: string, draft: Draft, signal: AbortSigna
   const text = applyPatch(current.text, patch);
   if (text === false)
     throw new Error(
-      "Your edits are too close to the other changes to be merged. Copy your edits, and select Discard draft to load the current stack.",
+      "The changes cannot be merged, because you have edited or replaced the same lines. Add the changes from the plan to your text, or select Discard draft to load the current stack.",
     );
   return { ...draft, text, ...(current.origin && { origin: current.origin }) };
 }

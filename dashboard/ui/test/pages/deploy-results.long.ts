@@ -18,8 +18,7 @@ const formatFile = (tag: number, front = ""): string =>
   `name: shop\nservices:\n  api: { image: "api:${tag}" }\n  front: { image: "front:${tag}", ${front} }\n`;
 const heading = (name: string): Locator => page.getByRole("heading", { name, exact: true });
 const finish = (): void => planned.play(...Array(4).fill(["work", "wait 10000"]).flat());
-const crashFront = (): void =>
-  planned.play("report shop_front.1b=failed:1", "wait 6000", "work", "report shop_front.1c=failed:1", "wait 1000");
+const crashAgain = (): void => planned.play("wait 6000", "work", "report shop_front.1c=failed:1", "wait 1000");
 const getImage = (name: string) => planned.rows.serviceByName(name)?.spec.TaskTemplate.ContainerSpec.Image;
 
 async function deployWithCli(text: string, ...flags: readonly string[]): Promise<void> {
@@ -42,7 +41,9 @@ test("reports a crash and the automatic rollback after the deploy has succeeded,
   await deploy(formatFile(2));
   planned.play("work", "wait 6000", "work");
   await heading("shop is deployed").waitFor();
-  crashFront();
+  planned.play("report shop_front.1b=failed:1");
+  await user.waitForText("shop_front has 1 failed task since this deploy.");
+  crashAgain();
   await heading("Deploy of shop failed").waitFor();
   await heading("Rolling shop back to revision 1").waitFor();
   expect(await page.getByText("shop is deployed").count()).toBe(0);
@@ -61,8 +62,8 @@ test("offers the rollback of a half-applied stack on its page, and follows that 
   await deployWithCli(formatFile(1));
   finish();
   await deploy(formatFile(2), false);
-  planned.play("work", "wait 6000", "work");
-  crashFront();
+  planned.play("work", "wait 6000", "work", "report shop_front.1b=failed:1");
+  crashAgain();
   await heading("Deploy of shop failed").waitFor();
   finish();
   await user.open("View stack");
@@ -94,6 +95,21 @@ test("shows a waiting canary as awaiting promotion, and promotes it", async () =
   await user.confirmAction("Promote", "skein service promote shop_front");
   finish();
   await heading("shop is deployed").waitFor();
+});
+
+test("rejects a canary with a rollback of the whole stack, and says so first", async () => {
+  const canary = 'deploy: { replicas: 2, labels: { skein.canary: "1" } }';
+  await deployWithCli(formatFile(1, canary));
+  finish();
+  await deployWithCli(formatFile(2, canary));
+  finish();
+  await open("/services/shop_front");
+  await user.press("Roll the stack back", page.getByRole("region", { name: "Canary update" }));
+  const dialog = page.getByRole("dialog", { name: "Roll back shop to revision 1" });
+  await dialog.getByText("shop_api", { exact: true }).waitFor();
+  await user.press("Roll back", dialog);
+  await heading("Rolling shop back to revision 1").waitFor();
+  expect(planned.rows.stack("shop")?.revisions.map(({ state }) => state)).not.toContain("failed");
 });
 
 test("sets a loss apart from a note, and deploys only after the user has accepted the loss", async () => {

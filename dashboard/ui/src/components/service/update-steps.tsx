@@ -4,6 +4,7 @@ import type { LiveService, LiveTask } from "../../../../../model/api/live.ts";
 import type { Task } from "../../../../../model/api/responses.ts";
 import { withFilters } from "../../data/api.ts";
 import { isRunning, type ServiceRow } from "../../data/derive.ts";
+import { toSentence } from "../../data/error-text.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { Badge, NodeLink, RelativeTime, type Tone } from "../common.tsx";
 import { RollBack } from "./roll-back.tsx";
@@ -73,7 +74,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
             <span>
               <Badge tone={tone}>{label}</Badge>
             </span>
-            {tone === "bad" && <span className="said failure">{task.error}</span>}
+            {tone === "bad" && <span className="said failure">{toSentence(task.error ?? "")}</span>}
           </li>
         ))}
       </ol>
@@ -85,7 +86,12 @@ function getSlotStep(tasks: readonly LiveTask[], outdatedTaskIds: ReadonlySet<st
   const oldTask = tasks.find(({ id, isAway }) => outdatedTaskIds.has(id) && !isAway);
   const task = tasks.find(({ id, desired }) => !outdatedTaskIds.has(id) && desired !== "shutdown");
   if (task === undefined) return oldTask && { task: oldTask, tone: "off", label: "waiting" };
-  if (!isRunning(task) && task.error !== undefined) return { task, tone: "bad", label: "new task failed to start" };
+  if (!isRunning(task) && task.error !== undefined)
+    return {
+      task,
+      tone: "bad",
+      label: task.state === "pending" ? "new task cannot be scheduled" : "new task failed to start",
+    };
   if (oldTask?.desired === "shutdown" && isRunning(oldTask)) return { task, tone: "busy", label: "stopping old task" };
   if (isRunning(task) && task.isReady === false) return { task, tone: "busy", label: "new task is not ready" };
   return isRunning(task)

@@ -5,8 +5,10 @@ import { formatExceptions } from "../../../../../model/shared/kept-services.ts";
 import type { StackRecovery, StackRevisionDetails, StackRevisionSummary } from "../../../../../model/stack/api.ts";
 import { RollbackDialog } from "../../compose/lazy.ts";
 import { toSentence } from "../../data/error-text.ts";
+import { getServicePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
 import { LazyBoundary } from "../boundary.tsx";
+import { pluralize } from "../format.ts";
 import { LogTail } from "../problem/log-tail.tsx";
 import { describeAction, getRevisionPath, revisionTones } from "./revision-text.tsx";
 import "./outcome.css";
@@ -24,7 +26,9 @@ interface OutcomeProps {
 export function RevisionOutcome({ stack, revision, latest, isLinked = false }: OutcomeProps): ReactNode {
   const { Number: number, State, Error: error, Failure, WaitingFor, Recovery, KeptDetails = [], Warnings } = revision;
   const successor = latest !== undefined && latest.Number > number ? latest : undefined;
-  const tone = State === "succeeded" && successor !== undefined ? "off" : revisionTones[State];
+  const crashed = successor === undefined ? revision.Services.filter(({ FailedTasks }) => FailedTasks) : [];
+  const successTone = successor !== undefined ? "off" : crashed.length > 0 ? "busy" : "good";
+  const tone = State === "succeeded" ? successTone : revisionTones[State];
   return (
     <section className={`card outcome is-${tone}`} aria-label={`Result of revision ${number}`}>
       <div className="card-header">
@@ -39,6 +43,15 @@ export function RevisionOutcome({ stack, revision, latest, isLinked = false }: O
         </div>
       </div>
       {error !== undefined && <p>{toSentence(error)}</p>}
+      {State !== "failed" &&
+        crashed.map(({ Name, ID = "", FailedTasks = 0 }) => (
+          <p key={Name}>
+            <b>
+              {Name} has {pluralize(FailedTasks, "failed task")} since this {revision.Kind}.
+            </b>{" "}
+            <Link href={`${getServicePath({ id: ID, name: Name })}/tasks`}>View the tasks</Link>
+          </p>
+        ))}
       {WaitingFor !== undefined && <p>Waiting for {WaitingFor}.</p>}
       {State === "deploying" && <p className="soft">The {revision.Kind} continues if you close this tab.</p>}
       {[...KeptDetails, ...Warnings].map((text) => (
