@@ -614,7 +614,7 @@ describe("with the real planner", () => {
             .textContent(),
         ),
       );
-    await expect.poll(states, { timeout: 10_000 }).toEqual(["no tasks", "no tasks", "not running"]);
+    await expect.poll(states, { timeout: 10_000 }).toEqual(["no tasks", "completed", "not running"]);
   });
 
   test("does not scale a service when the replica field is empty", async () => {

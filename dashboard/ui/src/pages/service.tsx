@@ -52,7 +52,7 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
   const stack = service.stack === "" ? [] : [[service.stack, getStackPath(service.stack)] as const];
   const description = (
     <>
-      {service.image} · updated <RelativeTime at={service.updatedAt} /> ago
+      {service.image} · updated <RelativeTime at={service.changedAt} /> ago
     </>
   );
   return (
