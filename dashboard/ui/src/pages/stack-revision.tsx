@@ -10,7 +10,7 @@ import { Problems } from "../components/problem/problems.tsx";
 import { ServiceTable } from "../components/service/service-table.tsx";
 import { EditStackButton } from "../components/stack/edit-button.tsx";
 import { RevisionOutcome } from "../components/stack/outcome.tsx";
-import { LinkedOutcome, ServiceUpdates, TakeoverProgress, useTakeover } from "../components/stack/progress.tsx";
+import { LinkedOutcome, ServiceUpdates, TakeoverProgress } from "../components/stack/progress.tsx";
 import { describeAction, getRevisionPath, isRestorable, RevisionBadges } from "../components/stack/revision-text.tsx";
 import { useRevision, useRevisions } from "../components/stack/use-revisions.ts";
 import { Card, PageHeader } from "../components/ui/layout.tsx";
@@ -25,7 +25,6 @@ import { usePermission } from "../data/permission.ts";
 export function StackRevisionPage({ stack, number }: { readonly stack: string; readonly number: number }): ReactNode {
   const { data: history, error: historyError } = useRevisions(stack);
   const { data: revision, error, isNotFound } = useRevision(stack, number);
-  const takeover = useTakeover(stack);
   const rows = getServiceRows(useCluster()).filter(({ service }) => service.stack === stack);
   const [isRollingBack, setRollingBack] = useState(false);
   const mayDeploy = usePermission("deploy", stack);
@@ -60,7 +59,7 @@ export function StackRevisionPage({ stack, number }: { readonly stack: string; r
         <RequestErrors errors={[error]} />
         {revision.Kind !== "import" && <RevisionOutcome stack={stack} revision={revision} latest={latest} />}
         {RolledBackBy !== undefined && <LinkedOutcome stack={stack} number={RolledBackBy} latest={latest} />}
-        {isCurrent && takeover && <TakeoverProgress takeover={takeover} />}
+        {isCurrent && mayDeploy && <TakeoverProgress stack={stack} />}
         {isCurrent && <Problems about={rows.map(({ service }) => service.id)} />}
         {isCurrent && <ServiceUpdates rows={rows} />}
         {isCurrent && rows.length > 0 && <ServiceTable rows={rows} isOneStack />}

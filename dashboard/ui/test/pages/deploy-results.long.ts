@@ -112,6 +112,18 @@ test("rejects a canary with a rollback of the whole stack, and says so first", a
   expect(planned.rows.stack("shop")?.revisions.map(({ state }) => state)).not.toContain("failed");
 });
 
+test("sends no request from a revision's page that the view role may not send", async () => {
+  await deployWithCli(formatFile(1));
+  cluster.endpoint.caller = { name: "eve", role: "view" };
+  const denied: string[] = [];
+  page.on("response", (response) => response.status() === 403 && denied.push(response.url()));
+  await open("/stacks/shop/history/1");
+  await heading("Deploying shop").waitFor();
+  finish();
+  await heading("shop is deployed").waitFor();
+  expect(denied).toEqual([]);
+});
+
 test("sets a loss apart from a note, and deploys only after the user has accepted the loss", async () => {
   const format = (volume: string, other = ""): string =>
     `name: shop\nservices:\n  db: { image: "postgres:17", volumes: ["${volume}:/data"] }\n${other}volumes: { ${volume}: {} }\n`;

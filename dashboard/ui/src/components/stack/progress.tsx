@@ -42,16 +42,11 @@ export function ServiceUpdates({ rows }: { readonly rows: readonly ServiceRow[] 
   );
 }
 
-type Takeover = NonNullable<StackComposeStatus["Takeover"]>;
-
-/** Returns the takeover of a Compose project until it is complete. */
-export function useTakeover(stack: string): Takeover | undefined {
-  const { data } = usePolling(`${getStackPath(stack)}/compose`, "", revisionPollIntervalMs);
-  return data?.Takeover?.Phase === "done" ? undefined : data?.Takeover;
-}
-
-export function TakeoverProgress({ takeover }: { readonly takeover: Takeover }): ReactNode {
-  const { Name, Hostname, Phase, IsRunning, Error: error } = takeover;
+/** Shows the takeover of a Compose project until it is complete. The request needs the deploy role. */
+export function TakeoverProgress({ stack }: { readonly stack: string }): ReactNode {
+  const { data } = usePolling<StackComposeStatus>(`${getStackPath(stack)}/compose`, "", revisionPollIntervalMs);
+  if (data?.Takeover === undefined || data.Takeover.Phase === "done") return undefined;
+  const { Name, Hostname, Phase, IsRunning, Error: error } = data.Takeover;
   const project = `the Compose project ${Name} on ${Hostname}`;
   if (Phase === "undone" && error !== undefined)
     return (
@@ -63,7 +58,6 @@ export function TakeoverProgress({ takeover }: { readonly takeover: Takeover }):
     preparing: `Preparing the takeover of ${project}.`,
     stopping: `Stopping the containers of ${project}.`,
     starting: `Starting the services that replace ${project}.`,
-    done: `The stack has taken over ${project}.`,
     undoing: `Returning to ${project}.`,
     undone: `The stack's services were removed, and ${project} is ${IsRunning ? "running again" : "unchanged"}.`,
     releasing: `Releasing ${project}.`,
