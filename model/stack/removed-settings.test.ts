@@ -21,3 +21,7 @@ test("lists removed settings, but not changed settings or a renamed route", () =
   ]);
   expect(listRemovedSettings(before, { ...route("skein.http.api"), ...others("2m") })).toEqual([]);
 });
+
+test("names no standby copies if they were turned off", () => {
+  expect(listRemovedSettings({ "skein.standby": "off" }, {})).toEqual([]);
+});

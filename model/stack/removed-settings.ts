@@ -13,6 +13,7 @@ const settingsByLabel = {
 /** Names the routes, backups, standby copies, checks and release command that a service loses if its labels are replaced. */
 export function listRemovedSettings(before: Labels, after: Labels): readonly string[] {
   const kept = new Set(listSettings(after));
+  if (before["skein.standby"] === "off") kept.add(settingsByLabel["skein.standby"]);
   return listSettings(before).filter((setting) => !kept.has(setting));
 }
 
