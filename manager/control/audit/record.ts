@@ -24,7 +24,7 @@ export function recordChange(
 ): void {
   if (command.by === undefined || rule === undefined || (draft.empty && rule.isReadOnly !== true)) return;
   const { table } = rule;
-  const id = rule.getTargetId?.(command) ?? result.id ?? getTargetId(command) ?? draft.cluster()?.id ?? "";
+  const id = rule.getTargetId?.(command) ?? result.id ?? getTargetId(command, table) ?? draft.cluster()?.id ?? "";
   const description = describeForAudit(draft, command, rule, {
     before: draft.before(table, id),
     after: draft.get(table, id),
@@ -145,12 +145,13 @@ function toStackField(stack: string): Pick<AuditedChange, "stack"> {
 /** Returns the command's target object. */
 function getTargetRow(draft: Draft, command: Command, rule: AuditRule<Command>): Rows[TableName] | undefined {
   if (rule.table === "cluster") return draft.cluster();
-  const id = rule.getTargetId?.(command) ?? getTargetId(command);
+  const id = rule.getTargetId?.(command) ?? getTargetId(command, rule.table);
   return id === undefined ? undefined : draft.get(rule.table, id);
 }
 
-function getTargetId(command: Command): string | undefined {
-  if ("nodeId" in command) return command.nodeId;
+function getTargetId(command: Command, table: TableName): string | undefined {
+  // In a command for another object, such as a move, `nodeId` is only a parameter.
+  if ("nodeId" in command && (table === "node" || !("id" in command))) return command.nodeId;
   return "id" in command ? command.id : undefined;
 }
 

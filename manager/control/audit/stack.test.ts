@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
@@ -21,12 +22,14 @@ test("records the stack from an object's labels, and not from its name", () => {
   const leader = new TestLeader();
   const spec = serviceSpec("web", [`label=${stackLabel}:shop--pr1`]);
   run(leader, { kind: "createService", spec }, { kind: "createService", spec });
+  const { id } = assertPresent(leader.state.serviceByName("web"), "the service");
   const request = { by, asked: "DELETE /services/web", reason: "denied", count: 1 };
   const records = run(
     leader,
     { kind: "createSecret", spec: { Name: "db_password", Labels: {}, Data: "YQ==" } },
     { kind: "noteRefusedRequests", requests: [request, { ...request, asked: "POST /skein/v1/stacks/bank/deploy" }] },
-    { kind: "removeService", id: assertPresent(leader.state.serviceByName("web"), "the service").id },
+    { kind: "moveService", id, nodeId: asId("unknown") },
+    { kind: "removeService", id },
   );
   expect(records.toSorted()).toEqual([
     "DELETE /services/web: shop--pr1, rejected",
@@ -34,6 +37,7 @@ test("records the stack from an object's labels, and not from its name", () => {
     "secret create db_password: none",
     "service create web: shop--pr1",
     "service create web: shop--pr1, rejected",
+    "service move web: shop--pr1, rejected",
     "service rm web: shop--pr1",
   ]);
 });

@@ -32,6 +32,8 @@ interface ActionProps {
   readonly size?: "normal" | "wide";
   /** Disables the submit button, for example while a preview is loading. */
   readonly isSubmitDisabled?: boolean;
+  /** Marks only the submit button as dangerous, because the dialog has found a harmful effect. */
+  readonly isSubmitDanger?: boolean;
   readonly onOpen?: () => void;
 }
 
@@ -61,7 +63,7 @@ export function ActionDialog(props: ActionProps & { readonly onClose: () => void
   const isOffline = useClusterSelector(
     ({ disconnectedSince, leaderless }) => (disconnectedSince ?? leaderless) !== undefined,
   );
-  const isDanger = props.variant === "danger" || props.isIrreversible === true;
+  const isDanger = props.variant === "danger" || props.isIrreversible === true || props.isSubmitDanger === true;
   const close = (): void => {
     cancel();
     onClose();

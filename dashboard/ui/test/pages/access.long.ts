@@ -142,3 +142,11 @@ test("finds a service by the host of its route, and keeps the selected result in
   await input.fill("shop.localhost");
   await page.getByRole("option", { name: "shop_web" }).waitFor();
 });
+
+test("marks a drain that stops a service as dangerous, without CLI commands", async () => {
+  await open("/nodes/w2");
+  await user.press("Drain");
+  await dialog().locator(".is-blocked", { hasText: "Tasks of shop_db stop" }).getByRole("link").waitFor();
+  await dialog().locator("button.danger[type=submit]").waitFor();
+  expect(await dialog().locator(".consequences").textContent()).not.toMatch(/skein | --/);
+});

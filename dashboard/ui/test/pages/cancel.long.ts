@@ -72,9 +72,11 @@ test.each([
 
 test("stops removing a stack after Cancel, and reports the partial removal", async () => {
   await open("/stacks/shop");
-  const held = holdCommandsAfter(1);
+  // The first two commands are the gate's refusal and its acceptance.
+  const held = holdCommandsAfter(3);
   await user.openAction("Remove");
   await submit();
+  await user.press("Accept and continue");
   await waitUntil(() => held.length === 1);
   await user.press("Cancel");
   await user.waitForText("Some of its changes had already been applied");

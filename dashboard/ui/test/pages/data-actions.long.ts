@@ -95,6 +95,17 @@ describe("removal", () => {
     await expect.poll(() => storage.rows.node(asId("w1"))).toBeUndefined();
   });
 
+  test("drops the record of a volume that no service needs and whose node was removed", async () => {
+    storage.deploy("shop");
+    removeService();
+    storage.simulation.setStatus("w1", "down");
+    storage.simulation.run({ kind: "removeNode", id: asId("w1"), force: true });
+    await open("/volumes/shop_data");
+    await choose("the copy on w1", "Remove from the list");
+    await submit();
+    await user.waitForText("No volumes yet");
+  });
+
   test("resets one member of a replicated database", async () => {
     storage.deploy("shop", "replicas=3", "volume=db-{{.Task.Slot}}:/data", "hostname=db-{{.Task.Slot}}");
     const copy = [...storage.rows.volumesNamed("db-2")][0] ?? expect.unreachable();

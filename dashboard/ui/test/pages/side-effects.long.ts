@@ -45,6 +45,10 @@ test("explains how scaling or a rotation affects a paused update", async () => {
     "--detach",
     "--update-failure-action",
     "pause",
+    // A second replica must not share the database's files.
+    "--yes",
+    "--mount-rm",
+    "/var/lib/postgresql/data",
     "--image",
     "postgres:18",
     "shop_db",
@@ -108,7 +112,7 @@ test("reports the failure of an action whose dialog disappeared while the reques
   await dialog().waitFor({ state: "detached" });
   result.reject(new SkeinError("BAD_REQUEST", { reason: "the service is stopped" }));
   await user.waitForText('"Restart shop_web" failed');
-  expect(await page.getByText('"Restart shop_web" failed').textContent()).toContain("the service is stopped");
+  expect(await page.getByText('"Restart shop_web" failed').textContent()).toContain("The service is stopped.");
 });
 
 test("warns when a rotation starts from the content of an older version", async () => {

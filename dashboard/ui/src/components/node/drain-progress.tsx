@@ -4,6 +4,7 @@ import type { LiveNode, LiveTask } from "../../../../../model/api/live.ts";
 import type { Task } from "../../../../../model/api/responses.ts";
 import { withFilters } from "../../data/api.ts";
 import { groupTasksBy, isRunning } from "../../data/derive.ts";
+import { toSentence } from "../../data/error-text.ts";
 import { useCluster } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
 import { useFetch } from "../../data/use-fetch.ts";
@@ -80,7 +81,7 @@ function getMoveProgress(tasks: readonly LiveTask[], node: string): Move | undef
       isOnNode,
       tone: "bad",
       label: next.state === "pending" ? "cannot be scheduled" : "failed to start",
-      reason: next.error,
+      reason: toSentence(next.error),
     };
   if (localTask?.desired === "shutdown") return { isOnNode, tone: "busy", label: "stopping" };
   if (next !== undefined) return { isOnNode, tone: "busy", label: "starting on another node" };

@@ -135,7 +135,7 @@ function VolumeWarning({ id }: { readonly id: string }): ReactNode {
     <Callout level="blocked">
       The data of these volumes becomes unavailable: {names.join(", ")}
       {data.length > names.length && ` and ${data.length - names.length} more`}. Tasks that need the data wait until the
-      host joins again.
+      host joins again, or until you fail over or recover the service on the volume's page.
     </Callout>
   );
 }

@@ -19,6 +19,7 @@ export function NodeActions({
   readonly isCompact?: boolean;
 }): ReactNode {
   const { id, name, availability } = node;
+  const [hasDowntime, setDowntime] = useState(false);
   const getAvailabilityProps = (Availability: NodeSpec["Availability"]) => ({
     requiresAdmin: true,
     command: `skein node update --availability ${Availability} ${formatNodeArgument(node)}`,
@@ -41,10 +42,11 @@ export function NodeActions({
           label="Drain"
           title={`Drain ${name}`}
           icon={LogOut}
+          isSubmitDanger={hasDowntime}
           description={`Moves the tasks on ${name} to other nodes and stops scheduling new tasks on it.`}
           {...getAvailabilityProps("drain")}
         >
-          <OutageImpact node={node} isDrain />
+          <OutageImpact node={node} isDrain onDowntime={setDowntime} />
         </Action>
       )}
     </>

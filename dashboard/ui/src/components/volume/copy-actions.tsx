@@ -46,6 +46,7 @@ export function CopyActions({ copy, copies }: CopyProps): ReactNode {
   const isAvailable = Availability === "available";
   const isInUse = Tasks.length > 0 && isAvailable;
   const isNeeded = isCurrentCopy(copy) && Services.length > 0;
+  const isRecordOnly = Availability === "removed" && !isNeeded;
   return (
     <>
       {isAvailable && (others.length > 0 || !isCurrentCopy(copy) || needsChoice(copy)) && (
@@ -71,7 +72,8 @@ export function CopyActions({ copy, copies }: CopyProps): ReactNode {
           renderDialog={(onClose) => <ResetDialog copy={copy} onClose={onClose} />}
         />
       )}
-      {isCurrentCopy(copy) && !isInUse && (
+      {isRecordOnly && <RemoveRecord copy={copy} copies={copies} />}
+      {isCurrentCopy(copy) && !isInUse && !isRecordOnly && (
         <Action
           requiresAdmin
           variant="danger"
@@ -157,6 +159,26 @@ export function RemoveCopy({ copy, copies }: CopyProps): ReactNode {
       )}
       {isForced !== undefined && <CheckboxField label="Force the removal" value={isForced} set={setForced} />}
     </Action>
+  );
+}
+
+function RemoveRecord({ copy, copies }: CopyProps): ReactNode {
+  const [, navigate] = useLocation();
+  const remove = async (signal: AbortSignal): Promise<void> => {
+    acceptLosses(signal, "data", [copy.Name]);
+    await sendChange(getCopyPath(copy, "/forget"), { signal });
+    if (copies.length === 1) navigate("/volumes");
+  };
+  return (
+    <Action
+      requiresAdmin
+      variant="danger"
+      label="Remove from the list"
+      icon={Trash2}
+      description={`${copy.Hostname} has left the cluster, and no service needs its copy of ${copy.Name}. No files are deleted.`}
+      command={formatCommand("volume forget", copy.Name, "--node", copy.NodeID)}
+      run={remove}
+    />
   );
 }
 

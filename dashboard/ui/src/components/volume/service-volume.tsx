@@ -84,7 +84,9 @@ export function ServiceVolume({
     <>
       <VolumeHeader copies={copies}>
         {isIdle &&
-          standbys.data?.map((standby) => <FailoverAction key={standby.Slot} service={service} status={standby} />)}
+          standbys.data?.map((standby) => (
+            <FailoverAction key={standby.Slot} service={service} status={standby} copies={copies} />
+          ))}
         {isAvailable && isIdle && <MoveAction service={service} sources={sources} />}
         {isAvailable && status !== undefined && (
           <BackUpNow service={service} target={status.Target} mode={status.Mode} variant="primary" />

@@ -68,12 +68,15 @@ export function StandbyCard({ service, statuses }: StandbyCardProps): ReactNode 
 export function FailoverAction({
   service,
   status,
+  copies,
 }: {
   readonly service: LiveService;
   readonly status: StandbyStatus;
+  readonly copies: Copies;
 }): ReactNode {
   const { Slot, Copy, IsSourceLost } = status;
   const hasReplicas = (service.replicas ?? 1) > 1;
+  const replaced = copies.find(({ NodeID, ExpiresAt }) => NodeID === status.Target?.NodeID && ExpiresAt !== undefined);
   const query = new URLSearchParams(getFailoverQuery(status));
   return (
     Copy !== undefined && (
@@ -91,6 +94,11 @@ export function FailoverAction({
         command={formatCommand("service failover", service.name, hasReplicas && `--slot=${Slot}`)}
         run={(signal) => sendChange(`${getFailoverPath(status)}?${query.toString()}`, { signal })}
       >
+        {replaced !== undefined && (
+          <Callout level="warning">
+            The old copy that an earlier move has left on {replaced.Hostname} is deleted.
+          </Callout>
+        )}
         {IsSourceLost && <Callout level="blocked">{toSentence(describeFailover(status))}</Callout>}
         {IsSourceLost && (
           <ul className="effects">

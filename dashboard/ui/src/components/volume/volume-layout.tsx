@@ -80,7 +80,8 @@ export function VolumeSummary({ copies: listed, version = "", lastBackup, childr
         <Card
           title="Earlier data"
           actions={
-            listed.length === 1 && (
+            listed.length === 1 &&
+            listed[0].Availability === "available" && (
               <>
                 <RevertCopy copy={listed[0]} original={restoredVolumeName} />
                 <RemoveCopy copy={listed[0]} copies={listed} />
