@@ -233,8 +233,9 @@ async function tourPreviews(tour: Tour, cluster: MemoryCluster): Promise<void> {
   const route = `x-skein: { http: { host: "\${SKEIN_PREVIEW}.preview.example.com", port: 80, tls: "off" } }`;
   writeFileSync(
     `${cluster.endpoint.directory}/compose.preview.yml`,
-    `services: { proxy: { ports: !reset [], ${route} } }`,
+    `services: { proxy: { ports: !reset [], ${route} } }\nsecrets: { password: !override { file: preview-password } }`,
   );
+  writeFileSync(`${cluster.endpoint.directory}/preview-password`, "preview");
   await planned.skein("service", "update", "--detach", "--publish-rm=443", "shop_proxy");
   for (const flags of [["--preview=pr42"], ["--preview=pr7", "--expires=6h"]]) {
     await planned.skein("stack", "deploy", "--detach", ...flags);

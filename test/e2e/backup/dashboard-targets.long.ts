@@ -173,8 +173,9 @@ test("turns on a standby copy, and restores one of its restore points", async ()
   await field("Refresh interval").fill("10s");
   await submit();
   await user.waitForText(/The copy on m1 is \w+ old/);
-  await eventually("a restore point", async () => (await sh("m1", "skein backup ls notes")).includes("restore point"));
+  // A restore point is stored before a refresh changes the copy.
   await exec("w1", "echo damaged > /data/note");
+  await eventually("a restore point", async () => (await sh("m1", "skein backup ls notes")).includes("restore point"));
   await user.visit("/volumes/notes_data");
   await page.getByRole("row", { name: "restore point" }).last().getByRole("button", { name: "Restore" }).click();
   await submit();
