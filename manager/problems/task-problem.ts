@@ -1,4 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
+import { isUnhealthyError } from "../../base/docker/unhealthy.ts";
 import { asId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import type { Problem } from "../../model/api/live.ts";
@@ -217,8 +218,10 @@ function describeDataWait(view: View, { homeId, status }: Task): string | undefi
     : `${prefix}: run "skein node update --availability active ${name}"`;
 }
 
-function describeExit({ status }: Task): string {
-  return status.error ?? (status.state === "complete" ? "the task exited with code 0" : "the task exited");
+function describeExit(task: Task): string {
+  const { error, state } = task.status;
+  if (error !== undefined) return getError(task);
+  return state === "complete" ? "the task exited with code 0" : "the task exited";
 }
 
 /**
@@ -232,7 +235,9 @@ function getNextStep(view: View, task: Task, tasks: readonly Task[]): Pick<Probl
 }
 
 function getError({ status, restart }: Task): string {
-  return status.error ?? restart?.error ?? "";
+  const error = status.error ?? restart?.error ?? "";
+  // Docker's text starts with the exit code of the stopped container, which reads like a crash.
+  return isUnhealthyError(error) ? `the health check failed (${error})` : error;
 }
 
 /**

@@ -1,6 +1,8 @@
 import { lazy, type ReactNode, Suspense } from "react";
+import { isUnhealthyError } from "../../../../base/docker/unhealthy.ts";
 import type { Task } from "../../../../model/api/responses.ts";
 import { LoadingOrError, NodeLink, NotFound, RelativeTime, TaskState } from "../components/common.tsx";
+import { HealthOutput } from "../components/problem/log-tail.tsx";
 import { Tabs } from "../components/tabs.tsx";
 import { TaskLogs } from "../components/task/logs.tsx";
 import { TaskEvents } from "../components/task/task-events.tsx";
@@ -57,6 +59,7 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
         description={description}
       />
       {Err !== undefined && <p className="said error">{Err}</p>}
+      {isUnhealthyError(Err) && <HealthOutput task={id} />}
       <Tabs base={`/tasks/${id}`} current={activeTab} names={names} />
       <Suspense fallback={<p className="empty">Loading…</p>}>
         {activeTab === "logs" && <TaskLogs task={task} />}

@@ -4,7 +4,10 @@ import type { AddressInfo } from "node:net";
 import type { Locator } from "playwright-core";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
+import { unhealthyError } from "../../../../base/docker/unhealthy.ts";
+import { apply } from "../../../../manager/store/state.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
+import { put } from "../memory-cluster.ts";
 import { PlannedCluster } from "../planned-cluster.ts";
 
 /* Checks that the lists of stacks, routes and webhooks show the managers' state, and no default while they load. */
@@ -69,6 +72,23 @@ test("shows a stopped service in its stack's state, and ignores completed servic
   await getRow(/^shop healthy 4 2\/2/).waitFor();
   planned.play("stop shop_db", "work");
   await getRow(/^shop 1 stopped/).waitFor();
+});
+
+test("names a failed health check, and leads to its output", async () => {
+  planned.play("create db", "work", "wait 1000", "report db.1a=failed:137");
+  const error = `task: non-zero exit (137): ${unhealthyError}`;
+  const changes = [...planned.rows.tasks()].map((task) =>
+    put(
+      "task",
+      task.restart ? { ...task, restart: { ...task.restart, error } } : { ...task, status: { ...task.status, error } },
+    ),
+  );
+  apply(planned.rows, { index: planned.rows.index + 1, nowMs: cluster.endpoint.manager.now(), changes });
+  await page.route("**/tasks/*/health", (route) => route.fulfill({ json: { Output: "db unreachable" } }));
+  await open();
+  await user.waitForText("The health check failed");
+  await user.open("View logs");
+  await user.waitForText("db unreachable");
 });
 
 test("gives the cause for each route without backends", async () => {

@@ -23,7 +23,7 @@ export function LogTail({ task }: { readonly task: string }): ReactNode {
   );
 }
 
-function HealthOutput({ task }: { readonly task: string }): ReactNode {
+export function HealthOutput({ task }: { readonly task: string }): ReactNode {
   const { data, error, isNotFound } = useFetch(`/skein/v1/tasks/${task}/health`);
   if (error !== "" && isNotFound !== true)
     return <p className="soft">Failed to read the health check output: {error}</p>;
