@@ -362,7 +362,7 @@ function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): 
 
 function getReportedChecks(context: TaskContext): CheckResults | undefined {
   const results = getCheckResults(context);
-  const ready = results?.ready === undefined ? getRecheckFailure(context) : undefined;
+  const ready = results?.ready?.isPassing === false ? undefined : getRecheckFailure(context);
   return ready === undefined ? results : { ...results, ready };
 }
 

@@ -40,7 +40,11 @@ export function findReadyDeadline(
   const earliest = getMaximum([updateStatus?.startedAt ?? 0, ...peers.map(getChangedAt)]);
   const getDeadline = (task: Task): Instant => Math.max(earliest, getChangedAt(task)) + timeoutMs;
   const task = unready.reduce((first, other) => (getDeadline(other) < getDeadline(first) ? other : first));
-  const fix = "if the application needs more time, raise --health-start-period (healthcheck.start_period)";
-  const cause = `the ready check still fails after ${formatWaitTime(timeoutMs)}: ${task.status.checks?.ready?.output}; ${fix}`;
+  const { output, keepsTraffic } = task.status.checks?.ready ?? {};
+  // A task that kept its traffic has already started, so more time would not help.
+  const fix = keepsTraffic
+    ? ""
+    : "; if the application needs more time, raise --health-start-period (healthcheck.start_period)";
+  const cause = `the ready check still fails after ${formatWaitTime(timeoutMs)}: ${output}${fix}`;
   return { task, at: getDeadline(task), cause };
 }

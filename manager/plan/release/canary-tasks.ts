@@ -7,6 +7,7 @@ import { type HeldService, isCanaryPhase, isHeld } from "../../../model/release/
 import { countRequiredCanaries, failCanaries, getRollingUpdateStatus } from "../../../model/release/transitions.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { failsReadyCheck } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { replicaRole } from "../../../model/task/role.ts";
 import { exitedOnItsOwn, isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
@@ -166,7 +167,9 @@ function reportProgress(
   const closed = activeCanaries
     .flatMap((task) => getClosedPorts(service, task) ?? [])
     .find(({ wasOpen }) => wasOpen !== true);
-  if (activeCanaries.filter(isAvailable).length < count || closed !== undefined) {
+  // A task that keeps its traffic despite a failing check is available, but proves nothing.
+  const passing = activeCanaries.filter((task) => isAvailable(task) && !failsReadyCheck(task));
+  if (passing.length < count || closed !== undefined) {
     const error =
       activeCanaries.find(({ status }) => status.error !== undefined)?.status.error ??
       (closed && describeClosedPorts(closed));
