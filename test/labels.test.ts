@@ -114,3 +114,11 @@ test.each([
 ])("the JSON Schema rejects %s", async (settings) => {
   expect(await checkSettings(settings)).toContain("FST_ERR_VALIDATION");
 });
+
+test("names the closest key for a typing error under `x-skein`", () => {
+  const text = "services: { web: { image: web, x-skein: { canary: { replicas: 1, promote_after: 1m } } } }";
+  const files = [{ name: "compose.yaml", text }];
+  expect(() => loadCompose({ files, directory: "/stack", variables: {}, readText: () => "" })).toThrow(
+    "did you mean canary.promote-after?",
+  );
+});

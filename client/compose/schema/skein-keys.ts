@@ -105,6 +105,9 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   }
   const labelKey = renamedKeys.get(key) ?? key;
   const type = findDeclaration(serviceLabels, `skein.${labelKey}`)?.type;
+  // The managers' validator lists all labels for a key that is not a typing error.
+  const closestKey = type === undefined ? findClosestWord(key, listLabelsOf("skein").map(toKey)) : undefined;
+  if (closestKey !== undefined) fail(location, `unknown key (did you mean ${closestKey}?)`);
   return [[labelKey, formatValue(value, type, location) ?? fail(location, "must be a string, a number or a mapping")]];
 }
 
