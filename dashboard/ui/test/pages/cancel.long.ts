@@ -84,7 +84,7 @@ test("stops removing a stack after Cancel, and reports the partial removal", asy
   expect([held.length, serviceNames()]).toEqual([1, ["shop_db", "shop_proxy", "shop_web"]]);
 });
 
-test("aborts the requests of a deploy when the user stops it", async () => {
+test("aborts the requests of a deploy when the user returns to the editor", async () => {
   await open("/deploy");
   await user.paste("name: blog\nservices: {web: {image: blog}}");
   await user.plan();
@@ -92,8 +92,8 @@ test("aborts the requests of a deploy when the user stops it", async () => {
   const held = holdCommandsAfter(1);
   await user.press("Deploy");
   await waitUntil(() => held.length === 1);
-  await user.press("Stop deploy");
-  await user.waitForText("Deploy stopped.");
+  await user.press("Back to editor");
+  await user.waitForText("was cancelled and will not be retried");
   await waitUntil(() => held[0]?.aborted === true);
   expect(held).toHaveLength(1);
 });
