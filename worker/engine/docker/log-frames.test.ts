@@ -48,6 +48,12 @@ test("splits a TTY line that has no newline into parts with the same timestamp",
   ]);
 });
 
+test("removes the timestamps that the engine repeats within a long TTY line", () => {
+  const part = "x".repeat(16_384);
+  const lines = new LogLineDecoder(true).push(encode(`${`T1 ${part}`.repeat(5)}T1 end\r\n`));
+  expect(lines.map((line) => plain(line)[2]).join("")).toBe(`${part.repeat(5)}end\r\n`);
+});
+
 test("rejects an oversized frame without waiting for the rest of the frame", () => {
   const head = Uint8Array.from([1, 0, 0, 0, 255, 255, 255, 255]);
   expect(() => new LogLineDecoder(false).push(head)).toThrow("a log line of 4294967295 bytes");

@@ -60,8 +60,16 @@ export class LogLineDecoder {
     const line: LogLine =
       timestamp === undefined ? parseLine("stdout", bytes) : { stream: "stdout", timestamp, text: bytes };
     this.#timestamp = bytes.at(-1) === lineFeed ? undefined : line.timestamp;
-    return line;
+    return timestamp === undefined && line.text.length <= enginePartBytes ? line : withoutPartTimestamps(line);
   }
+}
+
+const enginePartBytes = 16 * 1024;
+
+/** The engine splits a long line into parts, and repeats the line's timestamp before each part. */
+function withoutPartTimestamps(line: LogLine): LogLine {
+  const text = Buffer.from(line.text).toString("latin1").replaceAll(`${line.timestamp} `, "");
+  return { ...line, text: new Uint8Array(Buffer.from(text, "latin1")) };
 }
 
 /** A full-screen terminal application may never write a newline, so long lines are split at the size limit. */
