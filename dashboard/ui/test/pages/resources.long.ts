@@ -185,6 +185,7 @@ describe("secrets and configs", () => {
     const progress = region("Rotation incomplete").getByRole("listitem");
     await progress.filter({ hasText: "shop_db" }).getByText("rolled back").waitFor();
     await progress.filter({ hasText: "shop_web" }).getByText("up to date").waitFor();
+    await region("Rotation incomplete").getByText("Resuming applies the same content again").waitFor();
     await planned.skein("secret", "rotate", "--detach", "--resume", "shop_password");
     await user.open("shop_password");
     await user.waitForText("older version");

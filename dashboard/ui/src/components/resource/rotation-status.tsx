@@ -7,8 +7,10 @@ import { useCluster } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { Badge, type Tone } from "../common.tsx";
+import { Problems } from "../problem/problems.tsx";
 import { describeUpdate } from "../service/update-label.ts";
 import { Card } from "../ui/layout.tsx";
+import { Callout } from "./callout.tsx";
 import { ResumeAction } from "./rotate.tsx";
 import { type FileKind, listServices, usesFile } from "./usage.ts";
 
@@ -78,10 +80,11 @@ function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps)
   const rows = users.map((service) => ({ service, ...getProgress(service) }));
   const doneCount = rows.filter(({ tone }) => tone === "good").length;
   if (doneCount === rows.length) return undefined;
+  const failedIds = rows.filter(({ tone }) => tone === "bad").map(({ service }) => service.id);
   const isResumable = rows.some(({ isOutdated }) => isOutdated);
   return (
     <Card
-      title={isResumable || rows.some(({ tone }) => tone === "bad") ? "Rotation incomplete" : "Rotation in progress"}
+      title={isResumable || failedIds.length > 0 ? "Rotation incomplete" : "Rotation in progress"}
       description={`Services updated to ${newest.name}: ${doneCount} of ${rows.length}`}
       actions={isResumable ? <ResumeAction kind={kind} row={newest} /> : undefined}
     >
@@ -94,6 +97,15 @@ function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps)
           </li>
         ))}
       </ul>
+      {failedIds.length > 0 && (
+        <>
+          <Problems about={failedIds} />
+          <Callout level="warning">
+            If the new content has caused the failure, select “Rotate” and enter the correct content. Resuming applies
+            the same content again.
+          </Callout>
+        </>
+      )}
     </Card>
   );
 }
