@@ -137,7 +137,7 @@ export interface Problem {
   /** The volumes that have the problem too, by name or by the template in their mount. */
   readonly volumes?: readonly string[] | undefined;
   /** The page that repairs the problem, if it is not the page of the object. */
-  readonly topic?: "backups" | "routes" | "volumes" | undefined;
+  readonly topic?: "alerts" | "backups" | "routes" | "volumes" | undefined;
   /** The object's state in a few words, such as "not running". Absent if the object itself works. */
   readonly state?: string | undefined;
   readonly title: string;

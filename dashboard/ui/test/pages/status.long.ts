@@ -141,7 +141,9 @@ test("tells two webhooks on one host apart, and clears a failure after a success
   const { id } = assertPresent([...planned.rows.alerts()][0], "a webhook");
   const failure = { kind: "recordAlertDelivery", id, told: [], isGreeted: true, failure: "timed out" } as const;
   await cluster.endpoint.manager.submit(failure, new AbortController().signal);
-  await open("/alerts");
+  await open();
+  await user.waitForText(`Messages to the webhook at 127.0.0.1:${port} are not delivered`);
+  await user.open("View alerts");
   const card = page.getByRole("listitem").filter({ hasText: id.slice(0, 12) });
   await card.getByText("failing").waitFor();
   await user.press("Send test", card);
@@ -149,6 +151,7 @@ test("tells two webhooks on one host apart, and clears a failure after a success
   await card.getByText("The test message was delivered.").waitFor();
   expect(await card.textContent()).not.toMatch(/failing|failed/);
   expect(await planned.skein("alert", "ls")).not.toContain("timed out");
+  await user.waitForText("No alerts are firing");
   await user.press("Remove", card);
   await page
     .getByRole("dialog")

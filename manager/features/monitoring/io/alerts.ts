@@ -14,6 +14,7 @@ import { isAwaitingTasks } from "../../../problems/task-problem.ts";
 import type { FeaturePort, Notice } from "../../feature.ts";
 import { type AlertMessage, buildWebhookRequest, labelForDrill, type WebhookRequest } from "../alert-message.ts";
 import { ProblemHistory } from "../problem-history.ts";
+import { getWebhookProblemId } from "../webhook-problems.ts";
 
 export interface AlertsPort extends Pick<FeaturePort, "findProblems" | "findNotices"> {
   readonly view: () => View;
@@ -92,6 +93,8 @@ export class AlertNotifier implements Job {
         notices = [...(notices ?? []).filter((sent) => update.notices.some(({ id }) => id === sent)), notice.id];
       }
       for (const problem of this.#history.listDue(alert.told, update.sentToAny)) {
+        // A webhook that can receive its own delivery problem no longer has that problem.
+        if (problem.id === getWebhookProblemId(alert)) continue;
         const { id, level, title, about, reporter } = problem;
         const since = alert.told.find((sent) => sent.id === id)?.since ?? this.#history.getStart(problem);
         const output = await this.#readOutput(alert, problem, signal);

@@ -25,7 +25,7 @@ export function getServiceState(row: ServiceRow, problem: Problem | undefined): 
   return isJob(row.service) ? getJobActivity(row) : getServiceActivity(row);
 }
 
-const topicNames = { backups: "backup", routes: "route", volumes: "volume" } as const;
+const topicNames = { alerts: "alert", backups: "backup", routes: "route", volumes: "volume" } as const;
 
 function describeSideProblem({ level, topic }: Problem): string {
   const noun = level === "error" ? "problem" : "warning";
