@@ -28,24 +28,22 @@ export function getProbeTime(startedAt: MonotonicTime, last: HealthProbe | undef
 const recheckMs = 2_000;
 
 interface ProbedTask {
-  readonly container?: Pick<ContainerStatus, "health">;
   readonly healthProbe?: HealthProbe;
 }
 
 /**
  * One early pass proves little, so a running task is checked again during the default monitor period, and for as long as
- * it fails. The engine's own first result ends that.
+ * it fails. The engine would report the failure only after all retries.
  */
-export function getRecheckTime({ container, healthProbe }: ProbedTask): MonotonicTime {
-  if (container?.health !== "starting" || healthProbe?.firstPassedAt === undefined) return never;
+export function getRecheckTime({ healthProbe }: ProbedTask): MonotonicTime {
+  if (healthProbe?.firstPassedAt === undefined) return never;
   const at = healthProbe.at + recheckMs;
   return healthProbe.hasPassed && at > healthProbe.firstPassedAt + times.updateMonitorMs ? never : at;
 }
 
 /** A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. It stops no traffic. */
-export function getRecheckFailure({ container, healthProbe }: ProbedTask): CheckResult | undefined {
-  if (container?.health !== "starting" || healthProbe?.firstPassedAt === undefined || healthProbe.hasPassed)
-    return undefined;
+export function getRecheckFailure({ healthProbe }: ProbedTask): CheckResult | undefined {
+  if (healthProbe?.firstPassedAt === undefined || healthProbe.hasPassed) return undefined;
   return { isPassing: false, output: "the health check passed at first, but fails now", keepsTraffic: true };
 }
 

@@ -1,5 +1,6 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum, getMinimum, omit } from "../../../base/collections.ts";
+import { isUnhealthyError } from "../../../base/docker/unhealthy.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { insistsOnStartFirst } from "../../../model/labels/update-order.ts";
@@ -406,7 +407,9 @@ function findFailure(
 
 function failedWithinMonitorPeriod(task: Task, config: UpdateConfig): boolean {
   if (!exitedOnItsOwn(task) || task.status.isInterrupted === true) return false;
-  const { runningAt, timestamp } = task.status;
+  const { runningAt, timestamp, error } = task.status;
+  // The engine needs several intervals to declare a task unhealthy, and the update waits while the check fails.
+  if (isUnhealthyError(error)) return true;
   return runningAt === undefined || timestamp - runningAt <= getMonitorMs(config);
 }
 

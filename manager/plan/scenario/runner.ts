@@ -1,4 +1,5 @@
 import { assertPresent } from "../../../base/assert.ts";
+import { unhealthyError } from "../../../base/docker/unhealthy.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
@@ -111,6 +112,7 @@ export class ScenarioRunner {
     backends: (name = "") => this.print.backends(this.#service(name)),
     operations: (name = "") => describeOperations(this.world.state, this.#service(name)).map(({ Message }) => Message),
     unkillable: (alias = "") => this.#report([`${alias}=running`], "the engine cannot kill this container"),
+    unhealthy: (alias = "") => this.#report([`${alias}=failed`], unhealthyError),
     nospace: (alias = "") => this.#report([`${alias}=rejected`], "mkdir /var/lib/docker/x: no space left on device"),
     leader: () => this.#show(this.world.changeLeader()),
     wait: (ms = "0") => this.#wait(Number(ms)),

@@ -44,15 +44,15 @@ test("does not run the check while only a temporary server listens on the loopba
   await harness.untilState("t1", "running");
 });
 
-test("reports a task as unready while its check fails after an early pass, until the engine has a result", async () => {
+test("reports a task as unready from a failed check after an early pass until it is stopped as unhealthy", async () => {
   const { engine, harness } = await start([]);
-  const getReady = () => harness.leader.lastOf("t1")?.checks?.ready;
   engine.isHealthCheckPassing = true;
   await harness.untilState("t1", "running");
   engine.isHealthCheckPassing = false;
-  await until("the failure", () => getReady() !== undefined);
-  expect(getReady()).toMatchObject({ isPassing: false, keepsTraffic: true });
-  engine.setHealth(name, "healthy");
-  await until("the recovery", () => getReady() === undefined);
-  expect(harness.leader.lastOf("t1")?.state).toBe("running");
+  await until("the failure", () => harness.leader.lastOf("t1")?.checks !== undefined);
+  expect(harness.leader.lastOf("t1")?.checks).toMatchObject({ ready: { isPassing: false, keepsTraffic: true } });
+  engine.setHealth(name, "unhealthy");
+  await harness.untilState("t1", "failed");
+  const running = harness.leader.reports.filter(({ state }) => state === "running");
+  expect(running.at(-1)?.checks?.ready?.isPassing).toBe(false);
 });
