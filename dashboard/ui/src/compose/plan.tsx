@@ -16,7 +16,7 @@ const effects: readonly (readonly [effect: StackChange["effect"], tone: Tone])[]
 interface PlanProps {
   readonly changes: readonly StackChange[];
   readonly source?: "file" | "revision";
-  /** False for changes that have already been made. */
+  /** False for changes that have already been made, or that may be out of date. */
   readonly hasSummary?: boolean;
 }
 

@@ -95,7 +95,11 @@ function DeploySteps({ subject, initial, isRestored, onDiscard }: StepsProps): R
       </div>
       {plan === undefined && <DraftForm draft={draft} hasError={error !== ""} onChange={setDraft} onAdd={add} />}
       {plan !== undefined &&
-        (response === undefined ? <Plan changes={plan.changes} /> : <Problems about={{ stack }} />)}
+        (response === undefined ? (
+          <Plan changes={plan.changes} hasSummary={concurrentChanges === ""} />
+        ) : (
+          <Problems about={{ stack }} />
+        ))}
       <div className="next">
         {error !== "" && (
           <p className="said error" role="alert">

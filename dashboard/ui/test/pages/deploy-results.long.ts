@@ -156,6 +156,27 @@ test("compares a service's revision with the revision that it has replaced, and 
   expect(await revisions.first().textContent()).not.toContain("web:2");
 });
 
+test("says what a service rollback keeps, reports that nothing changed, and can restore those settings", async () => {
+  planned.play("create web volume=old:/data", "work");
+  await planned.skein("service", "update", "--detach", "--yes", "--mount-add=source=new,target=/data", "web");
+  planned.play("work", "wait 10000", "work", "wait 10000");
+  const getVolume = () => planned.rows.serviceByName("web")?.spec.TaskTemplate.ContainerSpec.Mounts?.[0]?.Source;
+  await open("/services/web/history");
+  await user.press("Roll back to this revision");
+  const dialog = page.getByRole("dialog");
+  await dialog
+    .getByRole("note")
+    .getByText(/keeps.* new/)
+    .waitFor();
+  await user.press("Roll back to this revision", dialog);
+  await dialog.getByRole("alert").getByText("Nothing was rolled back").waitFor();
+  expect(getVolume()).toBe("new");
+  await dialog.getByLabel("Also restore").check();
+  await user.press("Roll back to this revision", dialog);
+  await dialog.waitFor({ state: "detached" });
+  expect(getVolume()).toBe("old");
+});
+
 test("names a stack's previews before its removal, and promises nothing until they are known", async () => {
   await deployWithCli(formatFile(1));
   for (const name of ["a", "b"]) await deployWithCli(formatFile(1), "--preview", name);

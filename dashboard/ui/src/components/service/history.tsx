@@ -2,13 +2,12 @@ import { type ReactNode, useState } from "react";
 import type { LiveService } from "../../../../../model/api/live.ts";
 import type { Revision } from "../../../../../model/api/responses.ts";
 import { SpecDiff } from "../../compose/lazy.ts";
-import { callApi } from "../../data/api.ts";
 import { useFetch } from "../../data/use-fetch.ts";
-import { Action } from "../action.tsx";
 import { LazyBoundary } from "../boundary.tsx";
 import { Badge, LoadingOrError } from "../common.tsx";
 import { formatDateTime, shortenDigests } from "../format.ts";
 import { LogTail } from "../problem/log-tail.tsx";
+import { RollBackService } from "./roll-back.tsx";
 import "./history.css";
 
 /** Lists the service's revisions, newest first, each with its diff and a rollback button. */
@@ -42,9 +41,8 @@ interface RevisionItemProps {
   readonly before: Revision | undefined;
 }
 
-function RevisionItem({ service: { id, name, stack }, revision, before }: RevisionItemProps): ReactNode {
+function RevisionItem({ service, revision, before }: RevisionItemProps): ReactNode {
   const { Revision: number, CreatedAt, Running, Changes, By, Failure, RolledBackTo, Spec } = revision;
-  const warning = Failure === undefined ? "" : " The last update to this revision failed.";
   return (
     <li>
       <div className="revision-header">
@@ -56,15 +54,7 @@ function RevisionItem({ service: { id, name, stack }, revision, before }: Revisi
           <time dateTime={CreatedAt}>{formatDateTime(CreatedAt)}</time>
           {[By, shortenDigests(Changes.join(", "))].map((text) => (text ? ` · ${text}` : "")).join("")}
         </span>
-        {!Running && (
-          <Action
-            label="Roll back to this revision"
-            description={`Rolls ${name} back to revision ${number}.${warning}`}
-            command={`skein service rollback --to ${number} ${name}`}
-            stack={stack}
-            run={(signal) => callApi(`/skein/v1/services/${id}/rollback?to=${number}`, { method: "POST", signal })}
-          />
-        )}
+        {!Running && <RollBackService service={service} to={number} hasFailed={Failure !== undefined} />}
       </div>
       {Failure !== undefined && <RevisionFailure failure={Failure} />}
       {before !== undefined && <SpecDiff before={before.Spec} after={Spec} />}

@@ -1,7 +1,7 @@
 import { ArrowUpFromLine } from "lucide-react";
 import type { ReactNode } from "react";
 import type { LiveService } from "../../../../../model/api/live.ts";
-import { callApi } from "../../data/api.ts";
+import { sendChange } from "../../data/refresh.ts";
 import { Action } from "../action.tsx";
 
 interface PromoteActionProps {
@@ -27,7 +27,7 @@ export function PromoteAction({
       stack={stack}
       description={isHealthy ? effect : `The canary tasks are not healthy. ${effect}`}
       command={`skein service promote ${isHealthy ? "" : "--force "}${name}`}
-      run={(signal) => callApi(`/skein/v1/services/${id}/promote?force=${!isHealthy}`, { method: "POST", signal })}
+      run={(signal) => sendChange(`/skein/v1/services/${id}/promote?force=${!isHealthy}`, { signal })}
     />
   );
 }

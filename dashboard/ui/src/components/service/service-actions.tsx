@@ -8,6 +8,7 @@ import { isJob } from "../../data/derive.ts";
 import { getServicePath } from "../../data/navigation.ts";
 import { setNotice } from "../../data/notice.ts";
 import { usePermission } from "../../data/permission.ts";
+import { sendChange } from "../../data/refresh.ts";
 import { Action } from "../action.tsx";
 import { pluralize } from "../format.ts";
 import { ActionMenu } from "../ui/action-menu.tsx";
@@ -27,7 +28,7 @@ export function ServiceActions({ service }: ServiceProps): ReactNode {
   const getPostActionProps = (verb: string) => ({
     stack,
     command: `skein service ${verb} ${name}`,
-    run: (signal: AbortSignal) => callApi(`/skein/v1/services/${id}/${verb}`, { method: "POST", signal }),
+    run: (signal: AbortSignal) => sendChange(`/skein/v1/services/${id}/${verb}`, { signal }),
   });
   const isScalable = mode === "replicated" && !isStopped;
   return (

@@ -84,7 +84,10 @@ export function predictEffect(before: ServiceSpec, after: ServiceSpec): UpdateEf
   if (isStopped(after))
     return createNoRestartEffect("The service stays stopped.", "The changes take effect when you start it.");
   if (parseSchedule(after.Labels) !== undefined)
-    return createNoRestartEffect("The job does not run now.", "The changes take effect with its next scheduled run.");
+    return createNoRestartEffect(
+      "The job does not run now.",
+      "The changes take effect with its next scheduled run, or when an unfinished run retries.",
+    );
   const mode = getMode(after.Mode);
   if (mode.kind.endsWith("job"))
     return { replacesTasks: true, title: "The job runs again.", detail: "Every change to a job starts a new run." };
