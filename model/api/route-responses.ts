@@ -52,6 +52,8 @@ export interface RouteCertificate {
   readonly NotAfter?: string;
   /** The organization and common name of the CA, such as "Let's Encrypt R11". Absent until the certificate is issued. */
   readonly Issuer?: string;
+  /** Set in a route summary if the managers report a problem with the certificate, such as an approaching expiry. */
+  readonly HasProblem?: true;
   /**
    * Present if the most recent certificate order failed. `RetryAt` is absent if the user has to fix the cause before a
    * retry.

@@ -173,6 +173,13 @@ describe("certificate problems", () => {
     expect(tracker.read(view, view, sample.at)).toMatchObject([{ cause: failure.message }]);
   });
 
+  test("marks a certificate in the route list only while it has a problem", async () => {
+    putCertificate(60);
+    expect(JSON.stringify(await getShopRoutes())).not.toContain("HasProblem");
+    putCertificate(5);
+    expect(await getShopRoutes()).toMatchObject([{ Certificates: [{ HasProblem: true }] }]);
+  });
+
   test("reports the expiry of a user-supplied certificate", async () => {
     const Data = btoa(`-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n${ownCertificate}`);
     endpoint.manager.put("secret", {

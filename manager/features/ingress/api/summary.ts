@@ -104,7 +104,10 @@ export function summarizeRoutes(
         ...(options.length > 0 && { Options: Object.fromEntries(options) }),
         ReadyBackends: ready,
         DesiredBackends: desired,
-        Certificates: certificates.map(convertCertificate),
+        Certificates: certificates.map((state) => ({
+          ...convertCertificate(state),
+          ...(checkCertificate(service, state, now).length > 0 && { HasProblem: true as const }),
+        })),
         Status: getStatus(route, {
           hasFailed:
             !isServed ||

@@ -23,11 +23,6 @@ const sources: Readonly<Record<RouteSummary["TLS"], string>> = {
   off: "",
 };
 const columns = { Certificate: "3fr", Status: "9.5rem", Issuer: "3fr", Expires: "8rem", Services: "2fr" };
-/**
- * How long before a certificate expires the page starts to warn. The managers use the same period for certificates from
- * secrets.
- */
-const expiryWarningMs = 14 * 86_400_000;
 
 /** Lists each certificate of these routes once. */
 export function CertificateCard({ routes }: { readonly routes: readonly RouteSummary[] }): ReactNode {
@@ -91,7 +86,10 @@ function Row({ row }: { readonly row: CertificateRow }): ReactNode {
   );
 }
 
-function getCertificateState({ NotAfter, Failure, tls }: CertificateRow, now: number): readonly [Tone, string] {
+function getCertificateState(
+  { HasProblem, NotAfter, Failure, tls }: CertificateRow,
+  now: number,
+): readonly [Tone, string] {
   if (NotAfter === undefined) {
     if (tls === "secret") return ["bad", "invalid"];
     return Failure === undefined ? ["busy", "pending"] : ["bad", "order failed"];
@@ -99,9 +97,7 @@ function getCertificateState({ NotAfter, Failure, tls }: CertificateRow, now: nu
   const remainingMs = Date.parse(NotAfter) - now;
   if (remainingMs <= 0) return ["bad", "expired"];
   if (Failure !== undefined) return ["bad", "renewal failed"];
-  // Warn only about certificates from secrets, because an automatically issued certificate may be valid for only a few
-  // days.
-  return tls === "secret" && remainingMs < expiryWarningMs ? ["busy", "expires soon"] : ["good", "valid"];
+  return HasProblem === true ? ["busy", "expires soon"] : ["good", "valid"];
 }
 
 function DownloadCa(): ReactNode {
