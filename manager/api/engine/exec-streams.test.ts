@@ -15,10 +15,10 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
+const headers = "Host: docker\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 2";
 const refusal = { status: 500, value: { message: expect.stringContaining("its output may be incomplete") } };
 
 async function start(id: string) {
-  const headers = "Host: docker\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 2";
   const socket = await dial(endpoint.socketPath, `POST /v1.41/exec/${id}/start HTTP/1.1\r\n${headers}\r\n\r\n{}`);
   await socket.until("body:{};");
   return socket;
@@ -32,7 +32,8 @@ test("returns the exit code while the stream is open, and after its normal end",
   expect(await endpoint.get("/v1.41/exec/e1/json")).toMatchObject({ status: 200, value: { ExitCode: 0 } });
 });
 
-test("withholds the exit code if the connection to the engine has failed", async () => {
+/** Starts an exec, and makes its connection to the engine fail. */
+async function startAndFail(error: Error) {
   const resolveTarget = EngineRouter.prototype.resolveTarget;
   const upstreams: Socket[] = [];
   const spy = vi.spyOn(EngineRouter.prototype, "resolveTarget");
@@ -41,10 +42,23 @@ test("withholds the exit code if the connection to the engine has failed", async
     const open = () => upstreams[upstreams.push(connect(endpoint.engineSocket)) - 1];
     return { ...target, engine: { ...target.engine, connect: open } };
   });
-  await start("e1");
-  const [upstream] = upstreams;
-  await once(upstream.destroy(new Error("the leader is gone")), "error");
+  const client = connect({ path: endpoint.socketPath, allowHalfOpen: true });
+  client.write(`POST /v1.41/exec/e1/start HTTP/1.1\r\n${headers}\r\n\r\n{}`);
+  await once(client, "data");
+  upstreams[0].destroy(error);
+  await once(client, "end");
+  return client;
+}
+
+test("withholds the exit code if the connection to the engine has failed", async () => {
+  (await startAndFail(new Error("the leader is gone"))).destroy();
   expect(await endpoint.get("/v1.41/exec/e1/json")).toMatchObject(refusal);
+});
+
+test("discards the remaining input and returns the exit code if the command exits without reading it", async () => {
+  const client = await startAndFail(Object.assign(new Error("write EPIPE"), { code: "EPIPE" }));
+  await once(client.end(Buffer.alloc(4_000_000)), "close");
+  expect((await endpoint.get("/v1.41/exec/e1/json")).status).toBe(200);
 });
 
 test("withholds the exit code of an exec that started before skeind, but not of a new exec", async () => {

@@ -218,7 +218,6 @@ function pipeToEngine(engine: Engine, { socket, first, open, onEnd }: Relay): Pr
     let isConnected = false;
     open.add(socket).add(upstream);
     const end = (): void => {
-      open.delete(socket);
       open.delete(upstream);
       onEnd("complete");
       resolve();
@@ -226,7 +225,8 @@ function pipeToEngine(engine: Engine, { socket, first, open, onEnd }: Relay): Pr
     upstream.once("error", (error) => {
       if (!isConnected) return reject(toEngineUnavailableError(error));
       onEnd(!upstream.readableEnded && hasLostOutput(upstream, error) ? "cut" : "complete");
-      socket.end(() => socket.destroy());
+      // Closing a socket with unread input would reset the connection, which the client reports as a failure.
+      socket.unpipe(upstream).resume().end();
     });
     upstream.once("connect", () => {
       isConnected = true;
@@ -236,7 +236,10 @@ function pipeToEngine(engine: Engine, { socket, first, open, onEnd }: Relay): Pr
     });
     upstream.once("close", end);
     socket.once("error", () => upstream.destroy());
-    socket.once("close", () => upstream.destroy());
+    socket.once("close", () => {
+      open.delete(socket);
+      upstream.destroy();
+    });
   });
 }
 
