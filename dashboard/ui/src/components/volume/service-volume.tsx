@@ -150,6 +150,9 @@ function SummaryWithBackups(props: SummaryProps & Pick<RestoreOptions, "target">
   const { tables } = useCluster();
   const version = getRunsVersion(runs);
   const list = useBackups(service.id, target, version);
+  // The status describes the last run, but the list shows what the target has now.
+  const isUnconfirmed =
+    status?.LastGoodAt !== undefined && (list.error !== "" || (list.data?.Warnings.length ?? 0) > 0);
   const getKind = ({ Slot }: BackupSummary): RestoreKind => {
     if (!copies.some(isUnavailableCopy)) return "restore";
     // A replica needs only a restore if its task uses an available copy of the volume. Any other replica needs a
@@ -172,9 +175,7 @@ function SummaryWithBackups(props: SummaryProps & Pick<RestoreOptions, "target">
       <VolumeSummary
         copies={copies}
         version={version}
-        lastBackup={
-          status && list.error !== "" ? <Badge tone="bad">cannot be read</Badge> : <LastBackup status={status} />
-        }
+        lastBackup={isUnconfirmed ? <Badge tone="bad">not confirmed</Badge> : <LastBackup status={status} />}
       >
         <BackupListCard status={status} list={list} restore={{ service, target, getKind }} />
         <StandbyCard service={service} statuses={standbys} />
