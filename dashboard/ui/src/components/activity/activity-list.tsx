@@ -71,7 +71,7 @@ export function ActivityList({ entries, isAudit, empty }: ActivityListProps): Re
           "Object",
           entries.map(({ object }) => object),
         )}
-        {isAudit && renderSelect("outcome", "Result", ["succeeded", "rejected"])}
+        {isAudit && renderSelect("outcome", "Result", ["accepted", "rejected"])}
         <TimeRangeFilter
           range={{ since: filters.since, until: filters.until }}
           allTitle="Any time"
@@ -126,7 +126,7 @@ function Row({ entry, isAudit }: { readonly entry: ActivityEntry; readonly isAud
         {error !== "" && <span className="failure">{toSentence(error)}</span>}
         {count > 1 && <span className="soft"> ({count} times)</span>}
       </td>
-      {isAudit && <td>{error === "" ? <Badge tone="good">succeeded</Badge> : <Badge tone="bad">rejected</Badge>}</td>}
+      {isAudit && <td>{error === "" ? <Badge tone="good">accepted</Badge> : <Badge tone="bad">rejected</Badge>}</td>}
     </tr>
   );
 }

@@ -19,7 +19,7 @@ export interface ActivityEntry {
   readonly object: string;
   readonly stack: string;
   readonly details: string;
-  /** The reason for a rejection. Empty if the change succeeded. */
+  /** The reason for a rejection. Empty if the change was accepted. */
   readonly error: string;
   readonly count: number;
 }
@@ -102,7 +102,7 @@ export function filterEntries(
       matches(filters.action, entry.kind, action) &&
       matches(filters.stack, entry.stack) &&
       matches(filters.object, object) &&
-      matches(filters.outcome, error === "" ? "succeeded" : "rejected") &&
+      matches(filters.outcome, error === "" ? "accepted" : "rejected") &&
       isInRange(entry.at, range) &&
       words.every((word) => text.includes(word))
     );
