@@ -61,6 +61,8 @@ export type BackupCommand =
    */
   | { readonly kind: "reportBackupJob"; readonly id: string; readonly jobId: string; readonly report: JobReport }
   /** Sent by the leader to record the result of a backup run's `list` step. */
+  /** Records what a listing has found. Without `error`, the service's backups are there. */
+  | { readonly kind: "reportListing"; readonly id: string; readonly error?: string }
   | {
       readonly kind: "reportSnapshots";
       readonly id: string;

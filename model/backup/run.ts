@@ -125,6 +125,8 @@ export interface BackupSchedule {
   readonly keep?: string;
   /** Whether a backup fails when the container has data outside its volumes. Otherwise it raises an alert. */
   readonly requiresAllData: boolean;
+  /** Set from a listing that has found none of the backups, until a listing finds them or a backup succeeds. */
+  readonly missing?: { readonly at: Instant; readonly error: string };
 }
 
 /** `outsideData` and `repositoryWarning` describe the last successful backup. */

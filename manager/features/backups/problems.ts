@@ -107,7 +107,31 @@ function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Pro
       ...(isSuspended ? [] : checkAge(id, status, slotSubject, now)),
     ].map((problem) => ({ ...problem, volumes: subject.listVolumes?.(Number(slot)) }));
   });
-  return [...slotProblems, ...(row === undefined ? [] : checkDamage(view, row, subject))];
+  return [
+    ...slotProblems,
+    ...(row === undefined ? [] : [...checkDamage(view, row, subject), ...checkMissing(row, subject)]),
+  ];
+}
+
+function checkMissing(
+  { id, missing }: BackupSchedule,
+  { about, name, selector, listVolumes }: ProblemSubject,
+): Problem[] {
+  if (missing === undefined) return [];
+  const [title, command] = [`The backups of ${name} are missing`, `skein backup ls ${selector}`];
+  const { at: since, error: cause } = missing;
+  return [
+    {
+      id: `backup-failed/missing/${id}`,
+      level: "error",
+      about,
+      volumes: listVolumes?.(),
+      title,
+      cause,
+      since,
+      command,
+    },
+  ];
 }
 
 function checkDamage(view: View, row: BackupSchedule, subject: ProblemSubject): Problem[] {

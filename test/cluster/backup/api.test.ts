@@ -231,6 +231,11 @@ test("reports that the last good backup is missing, instead of reporting that th
   expect(listing.message).toContain("the backups of service shop_db are missing from target offsite");
   for (const { message } of [listing, body]) expect(message).toMatch(/offsite: check the target's URL and the server/);
   expect(body.message).toMatch(/the last good backup of shop_db.1, from .*, is missing from target offsite/);
+
+  const listProblems = async () => JSON.stringify((await get("/backups")).map(({ Problems }) => Problems));
+  expect(await listProblems()).toContain("The backups of shop_db are missing");
+  await get("/backups/snapshots?service=shop_db");
+  expect(await listProblems()).not.toContain("are missing");
 });
 
 test("warns if the list has only backups that are older than the last good backup", async () => {

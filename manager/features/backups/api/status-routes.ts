@@ -210,7 +210,10 @@ async function listTarget(manager: ManagerBackend, { query, caller, signal }: Ca
     key === undefined
       ? await listClusterBackups(manager, findTarget(view, targetName ?? ""), signal)
       : await listBackupsOf(manager, { key, targetName }, { caller, signal });
-  if (listing.backups.length === 0) rejectMissingBackups(view, listing, key);
+  const missingError = listing.backups.length === 0 ? describeMissingStorage(view, listing, key) : undefined;
+  // Only an admin's request may change the cluster state.
+  if (caller.role === "admin" && key !== undefined) await recordListing(manager, listing, key, missingError, signal);
+  if (missingError !== undefined) throw new SkeinError("PRECONDITION", { reason: missingError });
   const runs = new Map([...view.backupRuns()].map((run) => [run.id, run]));
   const Backups = listing.backups.map((backup) => addRunResult(runs, toBackupSummary(view, backup, listing)));
   const Warnings = [
@@ -263,8 +266,25 @@ function describeRemovedServices({ backups, removedServices }: BackupListing): s
   return `if the service was renamed, list the backups of its previous name (removed services with backups: ${names})`;
 }
 
-/** Throws if the cluster has recorded a good backup, because an empty list would hide that the storage is missing. */
-function rejectMissingBackups(view: View, listing: BackupListing, key: string | undefined): void {
+/** Makes missing backups a problem, which the next scheduled backup would otherwise be the first to report. */
+async function recordListing(
+  manager: ManagerBackend,
+  listing: BackupListing,
+  key: string,
+  error: string | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  const view = manager.view();
+  const service = listVisibleServices(view).find(({ id, spec }) => id === key || spec.Name === key);
+  const schedule = service && view.backupSchedule(service.id);
+  // A node that is down is a problem of its own, and may still have the backups.
+  if (schedule?.target !== listing.target.id || describeUnreadNodes(view, listing) !== undefined) return;
+  if (schedule.missing?.error !== error)
+    await manager.submit({ kind: "reportListing", id: schedule.id, ...(error !== undefined && { error }) }, signal);
+}
+
+/** Returns an error if the cluster has recorded a good backup, because an empty list would hide that the storage is missing. */
+function describeMissingStorage(view: View, listing: BackupListing, key: string | undefined): string | undefined {
   const { target, repository } = listing;
   const service = key === undefined ? undefined : findService(view, key);
   const schedule = service && view.backupSchedule(service.id);
@@ -273,10 +293,9 @@ function rejectMissingBackups(view: View, listing: BackupListing, key: string | 
       ? listKnownRepositories(view, target.id).includes(repository)
       : schedule?.target === target.id &&
         Object.values(schedule.slots).some(({ lastGoodAt }) => lastGoodAt !== undefined);
-  if (!hasBackups) return;
+  if (!hasBackups) return undefined;
   const subject = service === undefined ? "the cluster state" : `service ${service.spec.Name}`;
-  const reason = `the backups of ${subject} are missing from target ${target.id}: ${explainMissingBackups(view, listing)}`;
-  throw new SkeinError("PRECONDITION", { reason });
+  return `the backups of ${subject} are missing from target ${target.id}: ${explainMissingBackups(view, listing)}`;
 }
 
 /** Lists the backups of a service, which may have been removed. */

@@ -1,3 +1,4 @@
+import { omit } from "../../../../base/collections.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
 import { listBackedUpVolumes } from "../../../../model/backup/stored-backup.ts";
 import { getRepositoryPath } from "../../../../model/backup/target.ts";
@@ -227,6 +228,16 @@ export const commands: CommandTable<BackupCommand> = {
     audit: "none",
     apply: (draft, command, context) => {
       applyJobReport(draft, command, context);
+      return done;
+    },
+  },
+  reportListing: {
+    access: "admin",
+    audit: "none",
+    apply: (draft, { id, error }, { now }) => {
+      const schedule = draft.backupSchedule(id);
+      const missing = error !== undefined && { missing: { at: now, error } };
+      if (schedule !== undefined) draft.put("backupSchedule", { ...omit(schedule, ["missing"]), ...missing });
       return done;
     },
   },

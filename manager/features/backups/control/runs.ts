@@ -147,7 +147,10 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
     ...(error === undefined && kind === "verify" && { lastVerifiedAt: now }),
     ...(error === undefined && kind === "verify" && getVerifiedBackup(run, before)),
   };
-  draft.put("backupSchedule", { ...schedule, slots: { ...schedule.slots, [key]: status } });
+  draft.put("backupSchedule", {
+    ...omit(schedule, isGoodBackup ? ["missing"] : []),
+    slots: { ...schedule.slots, [key]: status },
+  });
   if (kind === "verify") recordVerification(draft, run.id, status);
 }
 
