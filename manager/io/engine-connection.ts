@@ -18,6 +18,8 @@ export class EngineConnection extends Duplex {
       // Node.js holds back all reads and writes until this function has finished.
       construct: (done) => void this.#connect(nodeName, open).then(() => done(), done),
     });
+    // An HTTP agent destroys the connection of an aborted request without ever listening for errors.
+    this.on("error", () => undefined);
   }
 
   override _read(): void {
