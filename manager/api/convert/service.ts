@@ -10,7 +10,7 @@ import { findActiveRun } from "../../../model/service/job-run.ts";
 import { getMajority, keepsMajority } from "../../../model/service/members.ts";
 import { isJob, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../../../model/service/spec.ts";
-import { type Task } from "../../../model/task/task.ts";
+import type { Task } from "../../../model/task/task.ts";
 import { countTasks } from "../../problems/task-counts.ts";
 import { withTaskNetworks } from "./adjust-spec.ts";
 import { toProgressStatus } from "./docker-progress.ts";
