@@ -61,7 +61,7 @@ export function backUpBeforeUpdate(draft: Draft, before: ConfiguredService, cont
     return;
   if (findScheduledTarget(draft, before) === undefined) return;
   const idleState = isStopped(before.spec) || before.spec.Mode.Replicated?.Replicas === 0 ? "stopped" : "crashed";
-  // The gate has asked the user in this case. Nobody is asked before an automatic update.
+  // The user has accepted this loss at the gate, unless the update is automatic.
   const isRiskAccepted =
     hasFailedBackupBeforeUpdate(draft, before.id) && current.revision?.by !== automaticUpdateAuthor;
   for (const slot of listBackupSlots(draft, before)) {
