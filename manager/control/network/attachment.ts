@@ -2,9 +2,10 @@ import { invalid, precondition, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
-import { containerLabel } from "../../../model/labels/attachment.ts";
+import { containerLabel, getConnectedContainerId } from "../../../model/labels/attachment.ts";
 import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
 import { findPool, getReservedAddresses, resolveRequestedIpv6 } from "../../../overlay-net/ipam/network-address.ts";
 import { requireHostAddress } from "../../../overlay-net/ipam/subnet.ts";
@@ -24,6 +25,8 @@ import { reserveForStart } from "./standalone.ts";
  */
 export function attach(draft: Draft, command: Command & { kind: "attach" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.nodeId);
+  const repeated = findRepeatedAttachment(draft, command);
+  if (repeated !== undefined) return { id: repeated.id, warnings: [] };
   const before = command.id === undefined ? undefined : requireRow(draft, "service", command.id);
   if (before === undefined) requireAttachmentCapacity(draft, node.id);
   else if (before.attachedTo !== node.id) throw new SkeinError("NOT_FOUND", { kind: "service", name: before.id });
@@ -72,6 +75,28 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
   const service = requireRow(draft, "service", created.id ?? "");
   draft.put("service", { ...service, attachedTo: node.id, standalone: { bindings: bindings ?? [] } });
   return created;
+}
+
+/**
+ * A node repeats a request whose response was lost. A second attachment would hold its addresses until the container is
+ * removed.
+ */
+function findRepeatedAttachment(
+  draft: Draft,
+  { id, nodeId, containerId, networks }: Command & { kind: "attach" },
+): Service | undefined {
+  if (id !== undefined || containerId === undefined) return undefined;
+  const listTargets = (entries: readonly NetworkAttachmentConfig[] = []): string =>
+    entries.map(({ Target }) => Target).join();
+  return draft.find("service", "network", networks[0]?.Target ?? "").find((service) => {
+    const { TaskTemplate } = getRequestedService(service).spec;
+    return (
+      service.attachedTo === nodeId &&
+      service.removedAt === undefined &&
+      getConnectedContainerId(TaskTemplate) === containerId &&
+      listTargets(TaskTemplate.Networks) === listTargets(networks)
+    );
+  });
 }
 
 /**

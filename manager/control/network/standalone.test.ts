@@ -80,3 +80,15 @@ test("limits the number of addresses reserved for stopped containers", () => {
   expect([...harness.state.tasks()]).toHaveLength(limits.stoppedContainersPerNodeMax + 1);
   expect(running.task()).toBeDefined();
 });
+
+test.each([
+  ["any address", {}],
+  ["a static address", { Address: "10.9.0.77" }],
+])("reserves one address when a node repeats the request to connect a container with %s", (_, address) => {
+  const { submit, network, world: harness } = cluster();
+  const command: Attach = { kind: "attach", nodeId, networks: [{ Target: network, ...address }], containerId: "abc" };
+  const [first, sameCycle] = harness.turn([command, command]).results;
+  expect([sameCycle, submit(command)]).toEqual([first, first]);
+  expect([...harness.state.tasks()]).toHaveLength(1);
+  expect(submit({ ...command, networks: [{ Target: network }], containerId: "def" })).not.toEqual(first);
+});
