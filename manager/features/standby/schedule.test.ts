@@ -157,15 +157,26 @@ test("exports whether an alert about the copy is due", () => {
   expect(render(601_000)).toContain('skein_standby_degraded{service="db",slot="1"} 1');
 });
 
-test("postpones each pause that follows a failed pause for longer, until the user changes the policy", () => {
+test("retries after an aborted pause as after a skipped pause, until the user changes the policy", () => {
   let standby = failed;
-  const delays = [1, 2, 3].map(() => {
+  const delays = [1, 2, 3, 4].map(() => {
     standby = { ...standby, overrun: countFailedPause(policy, standby) };
     return getRefreshDelayMs(policy, standby);
   });
-  expect(delays).toEqual([250_000, 1_000_000, 4_000_000]);
+  expect(delays).toEqual([30_000, 120_000, 250_000, 250_000]);
   expect(getRefreshDelayMs({ ...policy, maxPauseMs: 6_000 }, standby)).toBe(10_000);
   expect(getRefreshDelayMs({ ...policy, mode: "live" }, { ...standby, pauseDebtMs: 60_000 })).toBe(10_000);
+});
+
+test("counts aborted pauses toward the 2% of the time", () => {
+  let standby = failed;
+  let attemptedAt = 0;
+  for (let round = 0; round < 100; round += 1) {
+    const result = { attemptedAt, pausedMs: policy.maxPauseMs, overrun: countFailedPause(policy, standby) };
+    standby = { ...standby, ...result, ...getScheduleState(policy, standby, result) };
+    attemptedAt += getRefreshDelayMs(policy, standby);
+  }
+  expect((100 * policy.maxPauseMs) / attemptedAt).toBeCloseTo(0.02, 3);
 });
 
 test("repeats a high estimate soon, and later spends at most 2% of the time on estimates", () => {
@@ -178,9 +189,9 @@ test("repeats a high estimate soon, and later spends at most 2% of the time on e
 });
 
 test.each([
-  [2_100, "not paused: raise that limit to 6s, back up"],
-  [400_000, "not paused: raise that limit to 10m, back up"],
-  [700_000, "not paused: back up"],
+  [2_100, "(1s): raise that limit to 6s, back up"],
+  [400_000, "(1s): raise that limit to 10m, back up"],
+  [700_000, "(1s): back up"],
 ])("suggests a permitted limit with a margin for an estimate of %i ms", (neededMs, text) => {
   expect(describeOverrun({ maxPauseMs: 1_000, neededMs, failedPauses: 0 })).toContain(text);
 });

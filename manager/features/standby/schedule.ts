@@ -14,8 +14,8 @@ const allowedPauseDebtMs = 3_000;
 export const maxRetryMs = 30_000;
 /** The task starts again after a restore, and a refresh fails if that happens during its capture. */
 const restoreRetry = { delayMs: 2_000, withinMs: 30_000 } as const;
-/** The delay after an overrun grows by `factor` with each refresh that was skipped, and each pause that has failed. */
-const overrunRetry = { factor: 4, maxRehearsalMs: 1_800_000, maxMs: 24 * 3_600_000 } as const;
+/** A short peak of load causes an overrun too, so the first retries come soon, and no retry waits for hours. */
+const overrunRetry = { factor: 4, maxMs: 1_800_000 } as const;
 /** After a pause has failed, the source's estimate must be below this fraction of `max-pause`. */
 const marginAfterFailure = 0.8;
 /** An interval is reported if it exceeds the requested interval by both this factor and this time. */
@@ -47,11 +47,8 @@ export function countFailedPause(policy: StandbyPolicy, standby: Standby): Pause
 }
 
 export function describeOverrun({ maxPauseMs, neededMs }: PauseOverrun): string {
-  const limit = `skein.standby.max-pause (${formatWaitTime(maxPauseMs)})`;
-  const cause =
-    neededMs > maxPauseMs
-      ? `a refresh would pause the task for about ${formatWaitTime(neededMs)}, which exceeds ${limit}, so the task was not paused`
-      : `a refresh could not copy the busy files within ${limit}, so further pauses are postponed`;
+  const needed = `${neededMs > maxPauseMs ? "about" : "more than"} ${formatWaitTime(neededMs)}`;
+  const cause = `a refresh needs a pause of ${needed}, which exceeds skein.standby.max-pause (${formatWaitTime(maxPauseMs)})`;
   // The next estimate may be higher, so a limit just above this estimate would fail again.
   const suggestedMs = Math.min(2 * Math.ceil(neededMs / 1_000) * 1_000, longestPauseMs);
   const raise = suggestedMs > neededMs ? `raise that limit to ${formatWaitTime(suggestedMs)}, ` : "";
@@ -81,14 +78,15 @@ function getPauseDelayMs({ mode }: StandbyPolicy, { pauseDebtMs = 0 }: Standby):
   return mode === "live" ? 0 : intervalPerPause * (pauseDebtMs - allowedPauseDebtMs);
 }
 
-/** A rehearsal does not pause the task, but it reads as much as a pause, so rehearsals get the same share of the time. */
+/**
+ * Skipped and aborted pauses share one backoff. A rehearsal reads as much as a pause, so the delay grows until the attempts
+ * take the same share of the time as pauses.
+ */
 function getOverrunDelayMs(overrun: PauseOverrun | undefined): number {
   if (overrun === undefined) return 0;
-  const { neededMs, failedPauses, skips = 1 } = overrun;
-  const delayMs = Math.min(intervalPerPause * neededMs, overrunRetry.maxRehearsalMs);
-  // A short peak of load inflates an estimate, so the first estimates are repeated sooner.
-  if (failedPauses === 0) return Math.min(delayMs, maxRetryMs * overrunRetry.factor ** (skips - 1));
-  return Math.min(delayMs * overrunRetry.factor ** (failedPauses - 1), overrunRetry.maxMs);
+  const { neededMs, failedPauses, skips = 0 } = overrun;
+  const backoffMs = maxRetryMs * overrunRetry.factor ** (Math.max(1, failedPauses + skips) - 1);
+  return Math.min(backoffMs, intervalPerPause * neededMs, overrunRetry.maxMs);
 }
 
 /** Returns the standby's `pauseDebtMs` after a refresh. */

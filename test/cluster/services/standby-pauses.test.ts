@@ -65,8 +65,7 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
   test("does not pause the task if the pause would be too long, and raises an alert at once", async () => {
     estimate(90_000);
     expect(await refresh()).toBe(0);
-    const text =
-      /about 1m30s, which exceeds .* not paused: raise that limit to 3m, back up dumps.*members.*XFS or btrfs if/;
+    const text = /about 1m30s, which exceeds .*: raise that limit to 3m, back up dumps.*members.*XFS or btrfs if/;
     expect(listAlerts()).toEqual([expect.stringMatching(text)]);
     expect((await cli("service", "explain", "db")).stdout).toMatch(/about 1m30s/);
     expect((await cli("service", "update", "-d", "--label-add", "a=b", "db")).stderr).toMatch(text);
@@ -84,7 +83,7 @@ describe.runIf(hasMountNamespaces)("the pauses of a standby copy", () => {
       throw signal.reason;
     });
     expect(await refresh()).toBe(1);
-    expect(listAlerts()).toEqual([expect.stringMatching(/not being refreshed.*further pauses are postponed/)]);
+    expect(listAlerts()).toEqual([expect.stringMatching(/not being refreshed.*needs a pause of more than 1m/)]);
   });
 
   test("never pauses the task in the live mode", async () => {

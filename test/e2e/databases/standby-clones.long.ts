@@ -88,6 +88,6 @@ describe.each([
   test("does not pause the task if the file is also too large to read", async () => {
     const { pauses } = await addStandby(`large-${type}`, extents, "40G");
     expect(pauses).toBe(0);
-    expect(await skein("m1", "service", "explain", `large-${type}`)).toContain("so the task was not paused");
+    expect(await skein("m1", "service", "explain", `large-${type}`)).toContain("needs a pause of about");
   });
 });
