@@ -183,6 +183,10 @@ test.each([
 test("keeps bind mounts on a single node that has the paths, and after a second node has joined", async () => {
   mount("./db:/db", "./a:/a:ro");
   write({ "db/a": "a", a: "a" });
+  expect((await deploy("--strict")).stderr.trim().split("\n")).toEqual([
+    expect.stringMatching(/^note: .*: \.\/db is mounted from the node, not uploaded/),
+    expect.stringMatching(/^note: .*: \.\/a is mounted from the node, not uploaded/),
+  ]);
   expect((await deploy()).stderr).toBe("");
   expect(getContainer().Mounts?.map(({ Source }) => Source)).toEqual([`${directory}/db`, `${directory}/a`]);
   addNode();

@@ -12,6 +12,7 @@ const seriesPatterns: readonly RegExp[] = [
   /: the "(\w+)" variable is not set\. Defaulting to a blank string\.(?! Use)/,
   /: (\S+) is uploaded, and is read-only/,
   /: (\S+) needs no change/,
+  /: (\S+) is mounted from the node/,
 ];
 const maxSeriesLines = 3;
 

@@ -115,7 +115,10 @@ function decideMount(mount: LocalMount, options: LocalMountOptions): Outcome {
     return undefined;
   }
   const wasUploaded = !(upload instanceof CliError) && spec !== undefined && usesUpload(spec, upload, stack);
-  if (state?.nodePaths?.has(source) === true && !wasUploaded) return undefined;
+  if (state?.nodePaths?.has(source) === true && !wasUploaded) {
+    note(location, `${localSource} is mounted from the node, not uploaded, so a rollback does not restore its files`);
+    return undefined;
+  }
   if (deployedSource === undefined || volume.read_only === true) return upload;
   const reason = `the service mounts ${deployedSource} from its node, which may hold data`;
   addError(location, `${reason}: replace ${localSource} with that path to keep the mount`);
