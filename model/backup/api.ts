@@ -1,5 +1,7 @@
+import type { runRequestSchema, targetRequestSchema } from "../parse/backup/messages.ts";
+import type { Parsed } from "../parse/schema.ts";
 import type { RestorePointReason } from "../volume/restore-point.ts";
-import type { TargetCredentials, TargetKind } from "./target.ts";
+import type { TargetKind } from "./target.ts";
 
 /* The requests and responses of the routes under /skein/v1/backups. All times are RFC 3339. */
 
@@ -22,36 +24,7 @@ export type RunState = "queued" | "running" | "complete" | "failed";
  * /skein/v1/backups/targets/{name}/update`). An update changes only the fields that are present, and does not accept
  * `Name` or `Key`. Both routes respond with `{ Warnings }`.
  */
-export interface TargetRequest {
-  readonly Name?: string;
-  readonly URL?: string;
-  /**
-   * A secret key for the age encryption tool. The client generates the key, so the server never has to send it in a
-   * response.
-   */
-  readonly Key?: string;
-  readonly Credentials?: { readonly [Field in keyof TargetCredentials as Capitalize<Field>]?: string };
-  /**
-   * Whether the target receives the backups of the services that name no target. A new target becomes the default if
-   * the cluster has none.
-   */
-  readonly Default?: boolean;
-  /**
-   * The schedule and retention policy of cluster state backups. An empty string removes the setting. A target that
-   * becomes the default gets a daily schedule, unless it has one or the request sets this field.
-   */
-  readonly ClusterSchedule?: string;
-  readonly ClusterKeep?: string;
-  /**
-   * For an update: the path of a lost repository, such as `stacks/shop`, or `all`. The next backup may create that
-   * repository again.
-   */
-  readonly CreateRepository?: string;
-  /** For a directory target: accepts that the backups are on the nodes' own disks. */
-  readonly AllowLocal?: boolean;
-  /** Stores the target without checking that a node can read it. */
-  readonly SkipCheck?: boolean;
-}
+export type TargetRequest = Parsed<typeof targetRequestSchema>;
 
 /** An element of `GET /skein/v1/backups/targets`. `DELETE /skein/v1/backups/targets/{name}` removes a target. */
 export interface TargetSummary {
@@ -135,30 +108,7 @@ export interface BackupList {
  * The body of `POST /skein/v1/services/{id}/backup`, `…/verify`, `…/restore` and `…/recover`. A backup accepts only
  * `Slot`. `POST /skein/v1/backups/targets/{name}/backup` backs up the cluster state, and has no body.
  */
-export interface RunRequest {
-  /**
-   * By default, a backup or verification covers every replica. A restore requires this field if the service has several
-   * replicas.
-   */
-  readonly Slot?: number;
-  /** A backup ID or a unique prefix. The default is the newest backup. */
-  readonly Backup?: string;
-  /** The name of the service that made the backup, if that is another service. The service may have been removed. */
-  readonly From?: string;
-  /** The default is the service's target. */
-  readonly Target?: string;
-  /** For `recover`: the node that receives the data. */
-  readonly Node?: string;
-  /** For `restore` and `recover`: returns the plan and changes nothing. */
-  readonly DryRun?: boolean;
-  /** For `restore`: loads a dump into a primary without backing up the current data first. */
-  readonly SkipBackup?: boolean;
-  /**
-   * The only field of `POST /skein/v1/services/{id}/prune` and `POST /skein/v1/backups/targets/{name}/prune`. Applies
-   * the retention policy to recent and manual backups too.
-   */
-  readonly IncludeRecent?: boolean;
-}
+export type RunRequest = Parsed<typeof runRequestSchema>;
 
 export interface RunResponse {
   /** One run for each replica. Empty for a dry run. */

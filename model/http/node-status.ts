@@ -1,3 +1,7 @@
+import type { proxyUpdateStatusSchema } from "../parse/proxy-message.ts";
+import type { Parsed } from "../parse/schema.ts";
+import type { taskTrafficSchema } from "../parse/task-traffic.ts";
+
 export interface ProxyStatus {
   /** The ACME account thumbprint that the proxy currently uses in its responses to challenges. */
   readonly acmeThumbprint?: string;
@@ -23,12 +27,7 @@ export interface ProxyUpdateRequest {
   readonly services: readonly { readonly id: string; readonly version: number }[];
 }
 
-export interface ProxyUpdateStatus {
-  /** Whether the node has tried to apply the requested versions. */
-  readonly isFinished: boolean;
-  /** Set if the latest attempt has failed. */
-  readonly error?: string;
-}
+export type ProxyUpdateStatus = Parsed<typeof proxyUpdateStatusSchema>;
 
 export interface TaskTrafficRequest {
   readonly serviceId: string;
@@ -38,31 +37,7 @@ export interface TaskTrafficRequest {
  * The counters of one task in one route of a node's proxy. They do not start at zero, so only the difference between
  * two readings with the same `address` and `epoch` is meaningful.
  */
-export interface TaskTraffic {
-  /** The task's mesh address. */
-  readonly address: string;
-  /** Changes when the counters are reset. */
-  readonly epoch: string;
-  /** The requests that the proxy sent or tried to send, including requests that another task served in the end. */
-  readonly attempts: number;
-  /** The attempts for which the task sent response headers. */
-  readonly responses: number;
-  /** Includes the gRPC calls that failed with a server error. */
-  readonly responses5xx: number;
-  /** The responses that announced no length, such as event streams and WebSockets. They may never end. */
-  readonly streams: number;
-  /**
-   * The other responses that may be slow or cancelled although the task is healthy: large bodies, and bodies without a
-   * length that are not HTML.
-   */
-  readonly downloads?: number;
-  /** The attempts that the client ended, before or during the response. */
-  readonly cancelled: number;
-  /** The requests, streams and WebSockets that are open now. */
-  readonly active: number;
-  /** True from a failed connection until the task accepts connections again. The task gets no requests in between. */
-  readonly isUnreachable: boolean;
-}
+export type TaskTraffic = Parsed<typeof taskTrafficSchema>;
 
 /** The problems that prevent a node's proxy from serving some or all of its routes. Stored in `NodeDescription`. */
 export interface ProxyHealth {

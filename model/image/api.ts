@@ -1,3 +1,6 @@
+import type { missingLayersRequestSchema, pushRequestSchema } from "../parse/image-request.ts";
+import type { Parsed } from "../parse/schema.ts";
+
 /*
  * The request and response types of the API under /skein/v1/images. Every endpoint accepts the query parameter `stack`.
  * A caller whose access is limited to one stack may omit the parameter.
@@ -7,9 +10,7 @@
 export const layerContentType = "application/vnd.skein.layer";
 
 /** `POST /skein/v1/images/missing`. */
-export interface MissingLayersRequest {
-  readonly DiffIDs: readonly string[];
-}
+export type MissingLayersRequest = Parsed<typeof missingLayersRequestSchema>;
 
 export interface MissingLayersResponse {
   /** The diff IDs of the layers that the client must upload. */
@@ -27,12 +28,7 @@ export interface LayerUploadResponse {
  * The body of `POST /skein/v1/images`. The managers generate the manifests, so the same image configs always produce
  * the same digest.
  */
-export interface PushImageRequest {
-  /** Such as "app:v2". The default tag is "latest". */
-  readonly Name: string;
-  /** The exact bytes of the image's config file for each platform, in standard base64. */
-  readonly Configs: readonly string[];
-}
+export type PushImageRequest = Parsed<typeof pushRequestSchema>;
 
 export interface PushImageResponse {
   /** The reference to use in a service spec, such as "app:v2@sha256:…". */

@@ -1,3 +1,5 @@
+import type { daemonLogSchema } from "../parse/log-message.ts";
+import type { Parsed } from "../parse/schema.ts";
 import type { LogSearch } from "./search.ts";
 
 /** A request for the recent lines of a node's skeind log. */
@@ -10,11 +12,7 @@ export interface DaemonLogRequest {
   readonly search?: LogSearch;
 }
 
-export interface DaemonLogReply {
-  /** JSON objects, oldest first. */
-  readonly lines: readonly string[];
-  readonly cursor: number;
-}
+export type DaemonLogReply = Parsed<typeof daemonLogSchema>;
 
 /** The number of characters of its own log that skeind keeps. */
 export const daemonLogLengthMax = 2 ** 20;

@@ -1,10 +1,4 @@
-import type {
-  ComposeContainer,
-  ComposeMount,
-  ComposeProject,
-  ComposeSettings,
-  UnusedComposeVolume,
-} from "../stack/compose-takeover.ts";
+import type { ComposeContainer, ComposeMount, ComposeProject, UnusedComposeVolume } from "../stack/compose-takeover.ts";
 import { boundedString, count, type Field, flag, list, objectSchema, readDocument } from "./schema.ts";
 
 /* These functions validate a node's replies about Docker Compose. They throw BAD_REQUEST. */
@@ -19,6 +13,11 @@ const [name, path] = [printable(512), printable(4_096)];
 
 /** Linux limits each argument and each environment variable to 128 KiB. */
 const strings = list(boundedString(131_072));
+
+export const composeSettingsSchema = objectSchema(
+  { env: strings, imageEnv: strings, command: strings, imageCommand: strings },
+  { defaults: { env: [], imageEnv: [], command: [], imageCommand: [] } },
+);
 
 const container = objectSchema<ComposeContainer>(
   {
@@ -38,10 +37,7 @@ const container = objectSchema<ComposeContainer>(
     ports: list(count, 65_535),
     openPorts: list(name, 65_535),
     neighbors: list(name),
-    settings: objectSchema<ComposeSettings>(
-      { env: strings, imageEnv: strings, command: strings, imageCommand: strings },
-      { defaults: { env: [], imageEnv: [], command: [], imageCommand: [] } },
-    ),
+    settings: composeSettingsSchema,
     mounts: list(
       objectSchema<ComposeMount>(
         { source: path, target: path, isWritable: flag },

@@ -26,13 +26,17 @@ export function parseArchivedLogs(json: unknown): readonly ArchivedLog[] {
   return readDocument(list(archivedLog, 2 * logArchiveLimits.filesMax), json ?? []) as readonly ArchivedLog[];
 }
 
-const daemonLog = objectSchema<DaemonLogReply>(
-  { lines: list(boundedString(daemonLogLengthMax), daemonLogLinesMax), cursor: count },
+export const daemonLogSchema = objectSchema(
+  {
+    /** JSON objects, oldest first. */
+    lines: list(boundedString(daemonLogLengthMax), daemonLogLinesMax),
+    cursor: count,
+  },
   { defaults: { lines: [], cursor: 0 } },
 );
 
 export function parseDaemonLog(json: unknown): DaemonLogReply {
-  return readDocument(daemonLog, json);
+  return readDocument(daemonLogSchema, json);
 }
 
 /** The engine keeps 4,096 bytes of a health check's output. */

@@ -2,22 +2,18 @@ import { SkeinError } from "../../base/error.ts";
 import { accessLogTailMax } from "../api/route-responses.ts";
 import type { AccessLogEntry, ProxyUpdateStatus, RouteStatistics } from "../http/node-status.ts";
 import { sanitizeText } from "./node-message.ts";
-import { decimal, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
+import { decimal, type Field, flag, list, objectSchema, type Parsed, readDocument, text } from "./schema.ts";
 
 /* Parses a node's replies about its HTTP proxy. Each function throws BAD_REQUEST on invalid input. */
 
-export interface ParsedProxyStatus {
-  readonly acmeThumbprint?: string;
-  /** Statistics by route ID. */
-  readonly routes: ReadonlyMap<string, RouteStatistics>;
-}
+export type ParsedProxyStatus = Parsed<typeof status>;
 
 export function parseProxyStatus(json: unknown): ParsedProxyStatus {
   return readDocument(status, json);
 }
 
 export function parseProxyUpdateStatus(json: unknown): ProxyUpdateStatus {
-  return readDocument(updateStatus, json);
+  return readDocument(proxyUpdateStatusSchema, json);
 }
 
 export function parseAccessLog(json: unknown): readonly AccessLogEntry[] {
@@ -51,13 +47,22 @@ const statisticsByRoute: Field<ReadonlyMap<string, RouteStatistics>> = {
   },
 };
 
-const status = objectSchema<ParsedProxyStatus>(
-  { acmeThumbprint: text, routes: statisticsByRoute },
+const status = objectSchema(
+  {
+    acmeThumbprint: text,
+    /** Statistics by route ID. */
+    routes: statisticsByRoute,
+  },
   { defaults: { routes: new Map() } },
 );
 
-const updateStatus = objectSchema<ProxyUpdateStatus>(
-  { isFinished: flag, error: printableText },
+export const proxyUpdateStatusSchema = objectSchema(
+  {
+    /** Whether the node has tried to apply the requested versions. */
+    isFinished: flag,
+    /** Set if the latest attempt has failed. */
+    error: printableText,
+  },
   { defaults: { isFinished: false } },
 );
 

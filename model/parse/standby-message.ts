@@ -6,7 +6,6 @@ import type {
   PublishReport,
   StageReport,
   StorageReport,
-  StoredCopy,
 } from "../volume/standby-protocol.ts";
 import { inspectedVolumeFields } from "./move-message.ts";
 import { boundedString, choice, count, flag, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
@@ -111,15 +110,19 @@ export function parseInstallReport(json: unknown): InstallReport {
   return readDocument(installReportSchema, json);
 }
 
-const storedVolume = objectSchema<StoredCopy["volumes"][number]>(
-  { name: volumeName, bytes: keepZero(count) },
-  { defaults: { name: "" } },
-);
-const copy = objectSchema<StoredCopy>(
-  { capturedAt: count, volumes: list(storedVolume, 100), stack: volumeName, refreshCounts },
+const storedVolume = objectSchema({ name: volumeName, bytes: keepZero(count) }, { defaults: { name: "" } });
+export const storedCopySchema = objectSchema(
+  {
+    capturedAt: count,
+    volumes: list(storedVolume, 100),
+    /** The stack label of the volumes. */
+    stack: volumeName,
+    /** See `Standby`. */
+    refreshCounts,
+  },
   { defaults: { capturedAt: 0, volumes: [] } },
 );
-export const storageReportSchema = objectSchema({ copy }, { defaults: {} });
+export const storageReportSchema = objectSchema({ copy: storedCopySchema }, { defaults: {} });
 
 export function parseStorageReport(json: unknown): StorageReport {
   return readDocument(storageReportSchema, json);

@@ -2,14 +2,22 @@ import { toPrintable } from "../../base/printable.ts";
 import { maxVolumesPerNode, type ReportedVolume, type VolumeInventory, type VolumeUsage } from "../cluster/volume.ts";
 import { maxReplacedStores, type VolumeMark } from "../volume/mark.ts";
 import { maxStandbysPerNode } from "../volume/standby-protocol.ts";
-import { choice, count, type Field, flag, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
+import {
+  choice,
+  count,
+  type Field,
+  flag,
+  keepZero,
+  list,
+  objectSchema,
+  type Parsed,
+  readDocument,
+  text,
+} from "./schema.ts";
 
 /* Parses node reports about volumes, following the same rules as node-message.ts. */
 
-export interface InventoryReply {
-  readonly version: number;
-  readonly inventory: Omit<VolumeInventory, "isOverdue">;
-}
+export type InventoryReply = Parsed<typeof inventoryReply>;
 
 /** Throws BAD_REQUEST. */
 export function parseInventoryReply(json: unknown): InventoryReply {
@@ -48,7 +56,7 @@ const volume = objectSchema<ReportedVolume>(
 );
 
 const emptyInventory = { storeId: "", volumes: [] };
-const inventory = objectSchema<InventoryReply["inventory"]>(
+const inventory = objectSchema<Omit<VolumeInventory, "isOverdue">>(
   {
     storeId: name,
     volumes: list(volume, maxVolumesPerNode),
@@ -60,7 +68,7 @@ const inventory = objectSchema<InventoryReply["inventory"]>(
   { defaults: emptyInventory },
 );
 
-const inventoryReply = objectSchema<InventoryReply>(
+const inventoryReply = objectSchema(
   { version: count, inventory },
   { defaults: { version: 0, inventory: emptyInventory } },
 );

@@ -1,5 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
+import type { runRequestSchema } from "../parse/run-request.ts";
+import type { Parsed } from "../parse/schema.ts";
 import { buildReleaseTaskSpec } from "../release/release-command.ts";
 import type { TaskSpec } from "../service/spec.ts";
 
@@ -14,19 +16,7 @@ export interface TaskRun {
 }
 
 /** The body of `POST /skein/v1/services/{id}/run`. */
-export interface RunRequest {
-  /** Replaces the service's command. */
-  readonly Args?: readonly string[];
-  /** An empty list clears the entrypoint. */
-  readonly Entrypoint?: readonly string[];
-  readonly Env?: readonly string[];
-  readonly User?: string;
-  readonly TTY?: boolean;
-  readonly OpenStdin?: boolean;
-  readonly Detach?: boolean;
-  /** The replica whose volumes the task mounts. */
-  readonly Slot?: number;
-}
+export type RunRequest = Parsed<typeof runRequestSchema>;
 
 export const runLeaseMs = 60_000;
 

@@ -2,7 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { isAnonymousVolumeName } from "../cluster/volume.ts";
 import { stackLabel } from "../labels/affinity.ts";
-import type { unusedComposeVolumeSchema } from "../parse/compose-message.ts";
+import type { composeSettingsSchema, unusedComposeVolumeSchema } from "../parse/compose-message.ts";
 import type { Parsed } from "../parse/schema.ts";
 import type { PortConfig } from "../service/spec.ts";
 import type { TaskItem } from "../task/assignment.ts";
@@ -45,12 +45,7 @@ export interface ComposeContainer {
 }
 
 /** The container's values include those that it has inherited from its image. */
-export interface ComposeSettings {
-  readonly env: readonly string[];
-  readonly imageEnv: readonly string[];
-  readonly command: readonly string[];
-  readonly imageCommand: readonly string[];
-}
+export type ComposeSettings = Parsed<typeof composeSettingsSchema>;
 
 export interface ComposeMount {
   /** The name of a volume, or a host path. */

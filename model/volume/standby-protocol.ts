@@ -7,6 +7,7 @@ import type {
   publishReportSchema,
   stageReportSchema,
   storageReportSchema,
+  storedCopySchema,
 } from "../parse/standby-message.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import type { ExistingVolumes, TransferRequest } from "./move-protocol.ts";
@@ -34,14 +35,7 @@ export interface StandbyExportRequest {
 export const maxStandbysPerNode = 1_000;
 
 /** A node's description of a complete copy on its disk. */
-export interface StoredCopy {
-  readonly capturedAt: Instant;
-  readonly volumes: readonly { readonly name: string; readonly bytes?: number }[];
-  /** The stack label of the volumes. */
-  readonly stack?: string;
-  /** See `Standby`. */
-  readonly refreshCounts?: readonly RefreshCount[];
-}
+export type StoredCopy = Parsed<typeof storedCopySchema>;
 
 /** `copy` is absent if the node has only a snapshot, an incomplete copy or no files. */
 export type StorageReport = Parsed<typeof storageReportSchema>;

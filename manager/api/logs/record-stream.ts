@@ -1,6 +1,6 @@
 import { asId, type TaskId } from "../../../base/id.ts";
 import { count, flag, list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
-import type { LogPosition, StreamPosition } from "../../../model/shared/log-position.ts";
+import type { StreamPosition } from "../../../model/shared/log-position.ts";
 import type { LogRecord, LogResume } from "../backend.ts";
 import type { Call } from "../call.ts";
 import { readJson } from "../http/body.ts";
@@ -35,23 +35,16 @@ export interface RecordStreamInfo {
   readonly startedAt: number;
 }
 
-interface ResumeBody {
-  readonly startedAt: number;
-  readonly isReconnect: boolean;
-  readonly finished: readonly string[];
-  readonly positions: readonly (LogPosition & { readonly taskId: string })[];
-}
-
 const maxTasks = 1_000_000;
 const streamPosition = objectSchema<StreamPosition>(
   { timestamp: text, bytes: count },
   { defaults: { timestamp: "", bytes: 0 } },
 );
-const position = objectSchema<ResumeBody["positions"][number]>(
+const position = objectSchema(
   { taskId: text, first: text, stdout: streamPosition, stderr: streamPosition },
   { defaults: { taskId: "", first: "" } },
 );
-const resumeBody = objectSchema<ResumeBody>(
+const resumeBody = objectSchema(
   { startedAt: count, isReconnect: flag, finished: list(text, maxTasks), positions: list(position, maxTasks) },
   { defaults: { startedAt: 0, isReconnect: false, finished: [], positions: [] } },
 );

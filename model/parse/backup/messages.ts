@@ -32,12 +32,16 @@ import { directoryInfo } from "./directory.ts";
 const settingField = boundedString(1_000);
 const credential = keepZero(boundedString(32 * 1024));
 
-const targetRequest = objectSchema<TargetRequest>(
+export const targetRequestSchema = objectSchema(
   {
     Name: settingField,
     URL: settingField,
+    /**
+     * A secret key for the age encryption tool. The client generates the key, so the server never has to send it in a
+     * response.
+     */
     Key: settingField,
-    Credentials: objectSchema<NonNullable<TargetRequest["Credentials"]>>(
+    Credentials: objectSchema<{ readonly [Key in keyof TargetCredentials as Capitalize<Key>]?: string }>(
       {
         AccessKeyId: credential,
         SecretAccessKey: credential,
@@ -48,18 +52,32 @@ const targetRequest = objectSchema<TargetRequest>(
       },
       { defaults: {} },
     ),
+    /**
+     * Whether the target receives the backups of the services that name no target. A new target becomes the default if
+     * the cluster has none.
+     */
     Default: keepZero(flag),
+    /**
+     * The schedule and retention policy of cluster state backups. An empty string removes the setting. A target that
+     * becomes the default gets a daily schedule, unless it has one or the request sets this field.
+     */
     ClusterSchedule: keepZero(settingField),
     ClusterKeep: keepZero(settingField),
+    /**
+     * For an update: the path of a lost repository, such as `stacks/shop`, or `all`. The next backup may create that
+     * repository again.
+     */
     CreateRepository: settingField,
+    /** For a directory target: accepts that the backups are on the nodes' own disks. */
     AllowLocal: keepZero(flag),
+    /** Stores the target without checking that a node can read it. */
     SkipCheck: flag,
   },
   { defaults: {} },
 );
 
 export function parseTargetRequest(json: unknown): TargetRequest {
-  return readDocument(targetRequest, json);
+  return readDocument(targetRequestSchema, json);
 }
 
 /** Returns the name of a new target. Throws BAD_REQUEST. */
@@ -154,15 +172,29 @@ function parseClusterState(request: TargetRequest, before?: ClusterStatePolicy):
   return { schedule, keep };
 }
 
-const runRequest = objectSchema<RunRequest>(
+export const runRequestSchema = objectSchema(
   {
+    /**
+     * By default, a backup or verification covers every replica. A restore requires this field if the service has several
+     * replicas.
+     */
     Slot: count,
+    /** A backup ID or a unique prefix. The default is the newest backup. */
     Backup: settingField,
+    /** The name of the service that made the backup, if that is another service. The service may have been removed. */
     From: settingField,
+    /** The default is the service's target. */
     Target: settingField,
+    /** For `recover`: the node that receives the data. */
     Node: settingField,
+    /** For `restore` and `recover`: returns the plan and changes nothing. */
     DryRun: flag,
+    /** For `restore`: loads a dump into a primary without backing up the current data first. */
     SkipBackup: flag,
+    /**
+     * The only field of `POST /skein/v1/services/{id}/prune` and `POST /skein/v1/backups/targets/{name}/prune`. Applies
+     * the retention policy to recent and manual backups too.
+     */
     IncludeRecent: flag,
   },
   { defaults: {} },
@@ -170,7 +202,7 @@ const runRequest = objectSchema<RunRequest>(
 
 /** Throws BAD_REQUEST if the request has a field that is not in `accepted`. */
 export function parseRunRequest(json: unknown, accepted: readonly (keyof RunRequest)[]): RunRequest {
-  const request = readDocument(runRequest, json);
+  const request = readDocument(runRequestSchema, json);
   const unexpectedField = Object.keys(request).find((field) => !accepted.some((name) => name === field));
   if (unexpectedField !== undefined) throw badRequest(`${unexpectedField} does not apply to this operation: remove it`);
   return request;

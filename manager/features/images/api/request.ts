@@ -1,12 +1,12 @@
 import { badRequest } from "../../../../base/error.ts";
 import { asString, getField } from "../../../../base/json.ts";
 import { toPrintable } from "../../../../base/printable.ts";
-import type { MissingLayersRequest, PushImageRequest } from "../../../../model/image/api.ts";
 import { type ImagePlatform, isDigest } from "../../../../model/image/image.ts";
 import { imageLimits } from "../../../../model/image/limits.ts";
 import { normalizeTag } from "../../../../model/image/lookup.ts";
 import { isImageReference } from "../../../../model/parse/image-reference.ts";
-import { boundedString, list, objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
+import { missingLayersRequestSchema, pushRequestSchema } from "../../../../model/parse/image-request.ts";
+import { readDocument } from "../../../../model/parse/schema.ts";
 import { splitPreviewStack } from "../../../../model/shared/preview.ts";
 import type { Call } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";
@@ -48,13 +48,8 @@ export function parseDiffId(value: string | null, field: string): string {
   throw badRequest(`invalid ${field} ${quote(value ?? "")}: use "sha256:" followed by 64 hexadecimal digits`);
 }
 
-const missingLayersRequest = objectSchema<MissingLayersRequest>(
-  { DiffIDs: list(text, imageLimits.layersMax * imageLimits.platformsMax) },
-  { defaults: { DiffIDs: [] } },
-);
-
 export function parseDiffIds(call: Call): readonly string[] {
-  const { DiffIDs } = readDocument(missingLayersRequest, readJson(call));
+  const { DiffIDs } = readDocument(missingLayersRequestSchema, readJson(call));
   return [...new Set(DiffIDs.map((diffId, index) => parseDiffId(diffId, `DiffIDs[${index}]`)))];
 }
 
@@ -72,13 +67,8 @@ export interface ImagePush {
   readonly configs: readonly ImageConfig[];
 }
 
-const pushRequest = objectSchema<PushImageRequest>(
-  { Name: text, Configs: list(boundedString(Math.ceil(imageLimits.configBytesMax / 3) * 4), imageLimits.platformsMax) },
-  { defaults: { Name: "", Configs: [] } },
-);
-
 export function parsePush(call: Call): ImagePush {
-  const { Name, Configs } = readDocument(pushRequest, readJson(call));
+  const { Name, Configs } = readDocument(pushRequestSchema, readJson(call));
   if (!isImageReference(Name) || Name.includes("@"))
     throw badRequest(`invalid Name ${quote(Name)}: use an image name in lower case without a digest, such as app:v2`);
   if (Configs.length === 0) throw badRequest("Configs is empty: send the image's config file for each platform");

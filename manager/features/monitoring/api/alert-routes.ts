@@ -39,16 +39,7 @@ async function listAlerts(rows: ReadBackend): Promise<ApiResponse> {
   return json(200, alerts);
 }
 
-interface AddAlertBody {
-  readonly URL: string;
-  readonly Format: string;
-  readonly Logs?: boolean;
-}
-
-const addAlertSchema = objectSchema<AddAlertBody>(
-  { URL: text, Format: text, Logs: flag },
-  { defaults: { URL: "", Format: "" } },
-);
+const addAlertSchema = objectSchema({ URL: text, Format: text, Logs: flag }, { defaults: { URL: "", Format: "" } });
 
 /** Common web servers reject a longer request line. */
 const maxUrlLength = 8_000;

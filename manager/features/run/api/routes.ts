@@ -2,7 +2,8 @@ import { badRequest, SkeinError } from "../../../../base/error.ts";
 import { asId } from "../../../../base/id.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
-import { count, flag, keepZero, list, objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
+import { runRequestSchema } from "../../../../model/parse/run-request.ts";
+import { readDocument } from "../../../../model/parse/schema.ts";
 import { type RunRequest, runLeaseMs, type TaskRun } from "../../../../model/run/run.ts";
 import { getRun, isCommand } from "../../../../model/task/role.ts";
 import type { Task } from "../../../../model/task/task.ts";
@@ -32,22 +33,8 @@ export interface RunStatus {
   readonly blocker: string | undefined;
 }
 
-const runRequest = objectSchema<RunRequest>(
-  {
-    Args: list(text),
-    Entrypoint: keepZero(list(text)),
-    Env: list(text),
-    User: text,
-    TTY: flag,
-    OpenStdin: flag,
-    Detach: flag,
-    Slot: count,
-  },
-  { defaults: {} },
-);
-
 export function parseRunRequest(call: Call): RunRequest {
-  const request = readDocument(runRequest, readJson(call));
+  const request = readDocument(runRequestSchema, readJson(call));
   if (request.Detach === true && request.OpenStdin === true)
     throw badRequest("OpenStdin: a detached task cannot read input: omit either --detach or --interactive");
   return request;
