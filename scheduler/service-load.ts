@@ -148,5 +148,6 @@ interface TaskCounts {
 }
 
 const noFailures: ReadonlyMap<NodeId, number> = new Map();
+/** As in Swarm, a node is avoided after this many failures of a service within the window. */
 const failureThreshold = 5;
 const failureWindowMs = 5 * 60_000;

@@ -8,6 +8,7 @@ interface HangWatchdogOptions {
   onHang(pids: readonly number[]): Promise<void> | void;
 }
 
+/** Only idle time counts, so this can be short without killing a proxy that is merely slow. */
 const defaultTimeoutMs = 8_000;
 const sampleIntervalMs = 250;
 

@@ -7,6 +7,7 @@ const flapLimits = [
   { downs: 3, withinMs: 600_000 },
 ] as const;
 const maxRecordedDowns = 3;
+/** A node that has stayed up this long gets new tasks again. Its earlier failures still count toward `flapLimits`. */
 const recoveryMs = 300_000;
 
 /** Records that the node is going down. A paused or drained node is under maintenance, so its downtime is expected. */

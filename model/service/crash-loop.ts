@@ -12,6 +12,7 @@ import type { UpdateConfig } from "./spec.ts";
 
 /* Detects a new version that survives the default monitor period, and then keeps crashing. */
 
+/** Covers two crashes and their restart delays. A later crash is less likely to be the fault of the update. */
 const crashWatchMs = 120_000;
 const minCrashes = 2;
 

@@ -6,6 +6,7 @@ import type { Task } from "./task.ts";
  * of errors. Such failures are restarted with the usual delay, but they use no attempt, and are no crash loop of an update.
  */
 
+/** Leaves a database time for its crash recovery. A longer period would hide real crashes from `MaxAttempts`. */
 const recoveryMs = 120_000;
 /** Nodes repeat their reports, and a repeated report should not cause a write. */
 const minExtensionMs = 10_000;

@@ -153,6 +153,7 @@ export function isStopping(view: View, standby: Standby, { slot, from, replacesD
   return !hasReplicaStopped(view, { service: getServingService(service), slot }, from);
 }
 
+/** Leaves a database time to shut down, but a task that never stops must not keep the slot locked. */
 const stopTimeoutMs = 10 * 60_000;
 
 /** Returns the failover that is installing this copy. */

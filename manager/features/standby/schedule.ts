@@ -11,6 +11,7 @@ import type { RefreshResult } from "../../volume/standby-transitions.ts";
 const intervalPerPause = 50;
 /** This allowance prevents a single long pause from delaying the next refresh. */
 const allowedPauseDebtMs = 3_000;
+/** A failed refresh is retried after at most this time, so that a long interval does not prolong a brief fault. */
 export const maxRetryMs = 30_000;
 /** The task starts again after a restore, and a refresh fails if that happens during its capture. */
 const restoreRetry = { delayMs: 2_000, withinMs: 30_000 } as const;

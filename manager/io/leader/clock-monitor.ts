@@ -37,6 +37,9 @@ interface Reading {
   readonly aheadMs: number;
 }
 
+/**
+ * Far above the error of a reading, so that only a clock without time synchronization causes a transfer or an alert.
+ */
 const toleranceMs = 60_000;
 const readTimeoutMs = 2_000;
 const transferTimeoutMs = 5_000;

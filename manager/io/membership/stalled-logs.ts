@@ -4,6 +4,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { isDownOrLocked } from "../../../model/node/node.ts";
 import type { RaftStatus } from "../../../raft/io/types.ts";
 
+/** Far longer than a slow write or an election, neither of which should raise an alert. */
 const stallMs = 30_000;
 
 /**

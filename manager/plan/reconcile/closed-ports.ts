@@ -17,6 +17,7 @@ export interface UnreachableTask {
   readonly closed: ClosedPorts;
 }
 
+/** A port that is found closed long after a label change may have been closed by something else. */
 const rollbackWindowMs = 60_000;
 
 /** Returns the up-to-date tasks that have a closed route port. An update cannot complete while such a task exists. */

@@ -173,6 +173,7 @@ export function hasAbandonedReplica(view: View, service: ConfiguredService): boo
   });
 }
 
+/** A command that has run this long is taken for a server, not for a setup step that is meant to exit. */
 const serverUptimeMs = 10 * 60_000;
 
 /** A server exits with code 0 too, for example at a reboot. A long run with `restart: "no"` may be an import instead. */

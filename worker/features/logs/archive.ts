@@ -41,6 +41,7 @@ const fullReadTimeoutMs = 5_000;
 const shortRead = { lines: 1_000, timeoutMs: 3_000 } as const;
 /** A disk that is 90% full still takes archives if it has this much free space. */
 const ampleFreeBytes = 2 * 2 ** 30;
+/** Expired logs stay for this long after a boot or a jump, so that NTP can first correct a clock that is ahead. */
 const steadyClockMs = 3_600_000;
 const clockToleranceMs = 600_000;
 

@@ -3,6 +3,7 @@ import { wait } from "../../../base/io/wait.ts";
 import type { Engine } from "../../engine/engine.ts";
 
 const pollMs = 250;
+/** Four of Docker's default health check intervals. After that, the user gets an error instead of a silent wait. */
 const maxWaitMs = 120_000;
 
 /**

@@ -12,6 +12,7 @@ import { listVisibleServices } from "../../../api/rows.ts";
 import { type CertificateState, listServiceCertificates, type Validity } from "./certificates.ts";
 import { ProxyReports } from "./proxies.ts";
 
+/** Skein cannot renew a certificate from a secret, so its owner needs time to get a new one. */
 const customCertificateWarningMs = 14 * 24 * 3_600_000;
 const maxListedNodes = 3;
 

@@ -18,6 +18,7 @@ interface ProbeHistory {
 type Evaluation = Omit<AddressStatus, "address">;
 
 const maxFailures = 3;
+/** Resolvers cache an address, so an address that keeps failing and recovering must not return to DNS at once. */
 const stableAfterMs = 60_000;
 const healthOrder: readonly AddressStatus["health"][] = ["stable", "serving", "uncertain", "failed"];
 

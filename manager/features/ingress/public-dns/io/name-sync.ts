@@ -14,6 +14,7 @@ interface SyncPort extends Pick<LeaderPort, "view" | "clock" | "submit"> {
   readonly createProvider: (ingress: Ingress) => DnsProvider;
 }
 
+/** Repairs records that were edited at the provider, without using up the provider's rate limit. */
 const readPeriodMs = 300_000;
 const retryDelays = { first: 5_000, max: 60_000 };
 
