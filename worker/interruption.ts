@@ -22,7 +22,7 @@ export function decideResume(item: TaskItem, leader: "present" | "pending" | "ab
   const { localRestart, spec } = item;
   if (localRestart === undefined || spec.RestartPolicy?.Condition === "none") return { do: "fail" };
   if (leader === "pending") return { do: "wait" };
-  // A failover, a move and a hold change the desired state, so only a replacement remains to be ruled out.
+  // A failover, a move and a slot lock change the desired state, so only a replacement remains to be ruled out.
   const { blockedBy, isReplaced } = localRestart;
   if (leader === "present") return { do: isReplaced === "unchecked" ? "wait" : isReplaced ? "fail" : "resume" };
   return blockedBy === undefined

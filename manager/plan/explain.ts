@@ -125,12 +125,12 @@ function createNodeEvaluator(
     const host = clusterIndex.fleet.get(node.id) ?? new Host(node);
     const slotsOnOtherNodes = [...waitingSlotsByNode].filter(([volumeNodeId]) => volumeNodeId !== node.id);
     const rejections = getRejectionReasons(requirements, host);
-    const isHeld =
+    const isReserved =
       rejections.length > 0 &&
       clusterIndex.reservedCapacity.ignore(() => getRejectionReasons(requirements, host)).length === 0;
     const reasons = [
       ...rejections,
-      ...(isHeld ? ["capacity is reserved for the failover of a service whose node is down"] : []),
+      ...(isReserved ? ["capacity is reserved for the failover of a service whose node is down"] : []),
       ...unlocatedVolumeReasons,
       ...withdrawals
         .filter(({ nodeId }) => nodeId === node.id)

@@ -250,10 +250,10 @@ function findLostSourceOfCopy(view: View, installed: Volume): string | undefined
 export function findMoveProblem(view: View, service: Service, move: MoveSwitch): string | undefined {
   if (service.removedAt !== undefined) return "the service was removed";
   // A sidecar that has started since the replica was stopped would keep reading the old copy.
-  const isHeld = ({ serviceId, slot }: Task): boolean =>
-    view.service(serviceId)?.holds?.some((hold) => hold.slot === slot && hold.owner === move.id) === true;
+  const isLocked = ({ serviceId, slot }: Task): boolean =>
+    view.service(serviceId)?.holds?.some((lock) => lock.slot === slot && lock.owner === move.id) === true;
   const mayShare = (task: Task, name: string): boolean =>
-    isSidecar(view, service, task, name) && (move.phase !== "switching" || isHeld(task));
+    isSidecar(view, service, task, name) && (move.phase !== "switching" || isLocked(task));
   return (
     findServiceProblem(service) ??
     findSourceProblem(view, service, move, { mayShare }) ??

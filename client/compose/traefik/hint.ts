@@ -13,10 +13,10 @@ function formatHint({ key, labels, notes }: ConvertedService): string {
   const heading = `note: service ${key} has Traefik labels, but no service in the cluster runs Traefik`;
   if (Object.keys(labels).length === 0) return `${heading}:\n${notes.map((note) => `  ${note}\n`).join("")}`;
   const http = escapeDollars(exportRoutes(labels, ({ name }) => name));
-  const isHeld = Object.keys(labels).some((label) => label.endsWith(".maintenance"));
+  const isInMaintenance = Object.keys(labels).some((label) => label.endsWith(".maintenance"));
   const comments = [
     ...notes,
-    ...(isHeld
+    ...(isInMaintenance
       ? ["These differences may leave the route unprotected. Remove maintenance only when you have resolved them."]
       : []),
   ];

@@ -50,11 +50,11 @@ import {
 } from "./replica.ts";
 
 /*
- * A failover without the source has three steps. The first entry reserves the volume names and holds the slot. The
+ * A failover without the source has three steps. The first entry reserves the volume names and locks the slot. The
  * standby's node then installs its copy. The second entry switches the replica, and abandons the source.
  *
  * A selected copy may replace available data, so the node installs it only after the task has stopped. If that data is
- * on the copy's own node, nothing is reserved, and the slot stays held until the switch is committed or undone.
+ * on the copy's own node, nothing is reserved, and the slot stays locked until the switch is committed or undone.
  */
 
 export interface StartFailover {

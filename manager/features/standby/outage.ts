@@ -12,10 +12,10 @@ export function explainOutage(view: View, { service, slot, nodeId }: ReplicaOnNo
   const standby = listCompleteStandbys(view, service.id, slot).find(({ to }) => to !== nodeId);
   const node = standby && view.node(standby.to);
   if (standby === undefined || node === undefined) return [];
-  const otherHolds = listFailoverReservations(view).filter(
-    (hold) => hold.serviceId !== service.id || hold.slot !== slot,
+  const otherReservations = listFailoverReservations(view).filter(
+    (reservation) => reservation.serviceId !== service.id || reservation.slot !== slot,
   );
-  const [obstacle = standby.taskError] = createPlacementCheck(view, service, otherHolds, "all")(node);
+  const [obstacle = standby.taskError] = createPlacementCheck(view, service, otherReservations, "all")(node);
   const copy = `${getHostname(node)} has a standby copy (${formatAge(now - standby.capturedAt)} old)`;
   return [obstacle === undefined ? copy : `${copy}, but could not run the task: ${obstacle}`];
 }

@@ -22,7 +22,7 @@ import { computeItems } from "./items.ts";
 export class Printer {
   readonly #state: () => State;
   readonly #aliases = new Map<string, string>();
-  readonly #generations = new Map<string, number>();
+  readonly #taskCounts = new Map<string, number>();
 
   constructor(state: () => State) {
     this.#state = state;
@@ -148,7 +148,7 @@ export class Printer {
         : []),
       ...(desiredState === "ready" && (task.restart?.attempt ?? 0) > 1 ? [`attempt=${task.restart?.attempt}`] : []),
       ...(task.specVersion <= 1 ? [] : [`v${task.specVersion}`]),
-      ...(task.role.kind !== "canary" ? [] : [task.role.receivesTraffic ? "canary" : "standby"]),
+      ...(task.role.kind !== "canary" ? [] : [task.role.receivesTraffic ? "canary" : "dark"]),
       ...(status.error === undefined ? [] : [`(${status.error})`]),
     ].join(" ");
   }
@@ -233,9 +233,9 @@ export class Printer {
     if (known !== undefined) return known;
     const place = task.slot === 0 ? (task.nodeId ?? 0) : task.slot;
     const slot = `${task.serviceName}.${!isCommand(task) ? place : "release-"}`;
-    const generation = this.#generations.get(slot) ?? 0;
-    this.#generations.set(slot, generation + 1);
-    const alias = `${slot}${String.fromCharCode(97 + generation)}`;
+    const taskCount = this.#taskCounts.get(slot) ?? 0;
+    this.#taskCounts.set(slot, taskCount + 1);
+    const alias = `${slot}${String.fromCharCode(97 + taskCount)}`;
     this.#aliases.set(task.id, alias);
     return alias;
   }

@@ -186,14 +186,14 @@ function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
   }
   if (run.kind === "recover") abandonReleaseTasks(draft, replica, now);
   const { id, slot, nodeId: to, job } = run;
-  const hold = { reason: getLockReason(run), until: now + getDowntimeLimit(replica, run) };
+  const lock = { reason: getLockReason(run), until: now + getDowntimeLimit(replica, run) };
   if (job?.spec.kind === "restore") {
     const volumes = job.spec.volumes.map(({ name }) => name);
     const subject = { id, serviceId: replica.service.id, slot, volumes, from: to, to, startedAt: now };
     const next = { ...subject, source: "backup", phase: "switching", abandoned: [] } as const;
     beginSwitch(draft, next);
-    stopForSwitch(draft, next, hold);
-  } else lockSlot(draft, replica.service.id, { owner: id, slot, ...hold });
+    stopForSwitch(draft, next, lock);
+  } else lockSlot(draft, replica.service.id, { owner: id, slot, ...lock });
   draft.put("backupRun", { ...run, step: "stopping", heldAt: now });
 }
 
@@ -224,7 +224,7 @@ export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replic
     }),
     ...(run.service?.stack !== undefined && { stack: run.service.stack }),
   };
-  // The hold no longer expires, because only the node can confirm that the volumes are complete.
+  // The lock no longer expires, because only the node can confirm that the volumes are complete.
   lockSlot(draft, replica.service.id, { owner: run.id, slot: run.slot, reason: getLockReason(run) });
   assignJob(draft, run, "install", job);
 }
