@@ -206,3 +206,93 @@ test.each(Object.entries(clients))(
     expect([...seen].sort()).toEqual(["access", "backups", "data", "image", "majority", "none", "standby", "variable"]);
   },
 );
+
+/* A rename through clients that write one service at a time. */
+
+const renameChoices = {
+  /** `both` adds a second database. */
+  service: ["db", "pg", "both"],
+  volume: ["old", "new"],
+  prunes: [true, false],
+  /** The stock CLI sends the services in random order. */
+  isClientFirst: [true, false],
+} as const;
+type Rename = { readonly [Key in keyof typeof renameChoices]: (typeof renameChoices)[Key][number] };
+
+function toComposeFile({ service, volume }: Pick<Rename, "service" | "volume">, accept = "") {
+  const deploy = { labels: accept === "" ? {} : { "skein.accept": accept } };
+  const toDatabase = (source: string) => ({ image: "postgres:16", volumes: [`${source}:${Target}`], deploy });
+  const key = service === "both" ? "db" : service;
+  const services = {
+    web: { image: "web:1", environment: { URL: `postgres://app@${key}:5432/app` }, deploy },
+    [key]: toDatabase(volume),
+    ...(service === "both" && { pg: toDatabase("second") }),
+  };
+  return { version: "3.8", services, volumes: { old: {}, new: {}, second: {} } };
+}
+
+type Deployer = (stack: string, change: Rename, accept: string) => Promise<string>;
+
+async function runDeploy(client: string, stack: string, file: object, prunes: boolean): Promise<string> {
+  writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+  const args = ["stack", "deploy", "-d", "-c", "compose.yml", "--resolve-image=never", `--prune=${prunes}`, stack];
+  const { exitCode, stderr } = await (client === "docker"
+    ? cluster.docker(args, directory)
+    : skein(args, { host: cluster.host, directory }));
+  const names = /label skein\.accept=(\S+)/.exec(stderr)?.[1] ?? "";
+  expect(exitCode, stderr).toBe(names === "" ? 0 : 1);
+  return names;
+}
+
+const deployers: Record<string, Deployer> = {
+  skein: (stack, change, accept) => runDeploy("skein", stack, toComposeFile(change, accept), change.prunes),
+  docker: (stack, change, accept) => runDeploy("docker", stack, toComposeFile(change, accept), change.prunes),
+  async "docker, in a fixed order"(stack, change, accept) {
+    const file = toComposeFile(change, accept);
+    const old = cluster.world.state.serviceByName(`${stack}_db`);
+    if (change.prunes && change.service === "pg" && old) await cluster.docker(["service", "rm", old.id], directory);
+    const services = Object.entries(file.services);
+    for (const [key, service] of change.isClientFirst ? services : services.reverse()) {
+      const names = await runDeploy("docker", stack, { ...file, services: { [key]: service } }, false);
+      if (names !== "") return names;
+    }
+    return "";
+  },
+};
+
+/** Whether the application runs, and connects to a database on another volume than its first. */
+function hasSwitchedData(stack: string): boolean {
+  const getContainer = (key = "") =>
+    cluster.world.state.serviceByName(`${stack}_${key}`)?.spec.TaskTemplate.ContainerSpec;
+  const source = getContainer(/@(\w+)/.exec(getContainer("web").Env[0])[1])?.Mounts[0].Source;
+  return source !== undefined && source !== `${stack}_old`;
+}
+
+test.each(Object.entries(deployers))(
+  "through %s, a rename keeps the application on its data unless that loss is accepted, and a second database passes",
+  { timeout: 120_000 },
+  async (_, deploy) => {
+    const changes = renameChoices.service.flatMap((service) =>
+      renameChoices.volume.flatMap((volume) =>
+        renameChoices.prunes.flatMap((prunes) =>
+          renameChoices.isClientFirst.map((isClientFirst): Rename => ({ service, volume, prunes, isClientFirst })),
+        ),
+      ),
+    );
+    // Another check rejects a second server on the same volume.
+    for (const change of changes.filter((each) => each.service !== "pg" || each.volume === "new" || each.prunes)) {
+      stacks += 1;
+      const [stack, title] = [`s${stacks}`, JSON.stringify(change)];
+      expect(await deploy(stack, { ...change, service: "db", volume: "old" }, "")).toBe("");
+      const expected = change.volume === "new" ? `${stack}_old` : "";
+      for (const accept of ["", "other"]) {
+        expect(await deploy(stack, change, accept), title).toBe(expected);
+        expect(hasSwitchedData(stack), title).toBe(false);
+      }
+      expect(await deploy(stack, change, expected), title).toBe("");
+      expect(hasSwitchedData(stack), title).toBe(expected !== "");
+      for (const { id } of cluster.world.state.find("service", "stack", stack))
+        cluster.world.mustRun({ kind: "removeService", id });
+    }
+  },
+);

@@ -123,6 +123,7 @@ export const indexes = {
     name: (volume) => volume.name,
     node: (volume) => volume.nodeId,
     host: (volume) => `${volume.hostname}/${volume.name}`,
+    formerStack: (volume) => volume.formerMount?.stack,
     superseded: (volume) => (mayBeMounted(volume) ? undefined : "yes"),
     unmarked: (volume) => (getMissingMark(volume) === undefined ? undefined : "yes"),
     /** Records of volumes that were deleted, or that a user has chosen and a task has yet to create. */

@@ -3,7 +3,7 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
-import type { ReportedVolume, Volume } from "../../model/cluster/volume.ts";
+import type { FormerMount, ReportedVolume, Volume } from "../../model/cluster/volume.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import {
   attractsTasks,
@@ -34,7 +34,13 @@ interface Selection {
   readonly decidedAt: Instant;
 }
 
-export type CopyEvent = NodeEvent | DecisionEvent | MoveEvent;
+export type CopyEvent = NodeEvent | DecisionEvent | MoveEvent | ServiceEvent;
+
+type ServiceEvent =
+  /** A user has removed the service that mounted the copy. */
+  | { readonly kind: "unmount"; readonly former: FormerMount }
+  /** A new service has taken the place of that service. */
+  | { readonly kind: "settle" };
 
 type NodeEvent =
   /** Stores a new record, or deletes a record. */
@@ -101,6 +107,8 @@ const legalStates: Readonly<Record<CopyEvent["kind"], readonly CopyState["kind"]
   abandon: "any",
   install: "any",
   replace: "any",
+  unmount: "any",
+  settle: "any",
   delete: followed,
   "blank-disk": followed,
   "fall-behind": ["current", "chosen"],
@@ -167,6 +175,10 @@ function getNextRow(view: View, copy: Volume, event: CopyEvent): Volume | undefi
       const decision = !attractsTasks(copy) && { decidedAt: getDecisionTime([copy], event.now), replaces: [] };
       return { ...copy, state: current, ...decision };
     }
+    case "unmount":
+      return { ...copy, formerMount: event.former };
+    case "settle":
+      return omit(copy, ["formerMount"]);
     case "rejoin":
       return mergeRecords(copy, event.previous);
     case "choose":

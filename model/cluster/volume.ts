@@ -33,6 +33,20 @@ export interface Volume extends ReportedVolume {
   readonly isInstalled?: true;
   /** The store IDs of the copies whose place this copy took. A failed node cannot mark its own copy as superseded. */
   readonly replaces?: readonly string[];
+  /** Set when a user removes a stack's service, until a new service has taken over the data or replaced it. */
+  readonly formerMount?: FormerMount;
+}
+
+/** A data mount of a removed service. */
+export interface FormerMount {
+  readonly stack: string;
+  readonly service: string;
+  /** See `getImageName`. */
+  readonly image: string;
+  /** As messages show it. */
+  readonly source: string;
+  readonly target: string;
+  readonly removedAt: Instant;
 }
 
 export interface ReportedVolume extends VolumeIds {

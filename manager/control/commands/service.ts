@@ -17,6 +17,7 @@ import {
   requireService,
   requireTaskPrivileges,
 } from "../../authz/rbac/commands.ts";
+import { recordLeftData, settleLeftData } from "../../volume/left-data.ts";
 import { describeRequestedSpec } from "../audit/describe.ts";
 import { done } from "../check.ts";
 import { gateService } from "../gate/service.ts";
@@ -43,7 +44,9 @@ export const serviceCommands = {
       removeUnneededReservations(draft, command.spec.Labels[stackLabel], context);
       recordComposeOrigin(draft, result.id, command.composeFile);
       recordSharedNames(draft, { ...command, id: result.id }, context.now);
-      return { ...result, warnings: [...gateService(draft, result.id, command, context), ...result.warnings] };
+      const losses = gateService(draft, result.id, command, context);
+      settleLeftData(draft, result.id);
+      return { ...result, warnings: [...losses, ...result.warnings] };
     },
   },
   updateService: {
@@ -69,6 +72,8 @@ export const serviceCommands = {
     audit: { table: "service", action: "service rm" },
     apply: (draft, command, context) => {
       const result = removeServiceAndCloseRoutes(draft, command, context);
+      // A stack revision has already passed the gate as a whole.
+      if (context.execute === undefined) recordLeftData(draft, command.id, context.now);
       return { ...result, warnings: [...gateService(draft, command.id, command, context), ...result.warnings] };
     },
   },

@@ -99,6 +99,19 @@ export function listSwitchedData(
   );
 }
 
+/** Lists the data of `old` for which `successor` mounts other data at the same path. */
+export function listReplacedMounts(
+  old: ConfiguredService,
+  successor: ConfiguredService,
+): readonly { readonly from: string; readonly to: string }[] {
+  const byTarget = new Map(listDataMounts(successor).map((mount) => [mount.Target, mount]));
+  return listValuableMounts(old).flatMap((mount) => {
+    const next = byTarget.get(mount.Target);
+    if (next === undefined || getLocation(next) === getLocation(mount)) return [];
+    return [{ from: formatLocation(mount, old), to: formatLocation(next, successor) }];
+  });
+}
+
 function describeSwitch(from: string, old: Mount, { service: { name, after }, mount }: Use): string {
   const to = formatLocation(mount, after);
   const fix = old.Type === "bind" ? "" : ` (in a compose file, set the volume's "name")`;

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
 import { LossError } from "../../../model/cluster/loss.ts";
 import type { StackDeployRequest } from "../../../model/stack/api.ts";
 import { deployer, StackClient, type StackFile } from "../../features/stacks/test/client.ts";
@@ -221,6 +222,41 @@ test("refuses the removal of a service only if data that stays in use loses its 
   remove("db")();
   remove("dump")();
   expect(cluster.world.state.serviceByName("shop_dump")).toBeUndefined();
+});
+
+describe("after a client has removed a database", () => {
+  beforeEach(async () => {
+    await cluster.deploy({ db: pg("old"), web: "" });
+    cluster.world.mustRun({ kind: "removeService", id: cluster.getService("db").id, by: "admin" });
+    await cluster.wait(10);
+  });
+
+  test("refuses an empty successor until that loss is accepted, and then accepts a second database", async () => {
+    expect(await refuse({ pg: pg("new"), web: "" })).toEqual(["old"]);
+    expect(await refuse({ pg: pg("new"), web: "" }, {}, "old")).toEqual([]);
+    expect(await refuse({ pg: pg("new"), second: pg("second"), web: "" })).toEqual([]);
+  });
+
+  test.each<[string, StackFile]>([
+    ["a successor on the same volume, and a second database", { pg: pg("old"), second: pg("second") }],
+    ["a fresh start under the same name", { db: pg("new") }],
+    ["a service with other data", { cache: "image=redis:7 volume=cache:/data" }],
+  ])("lets %s pass", async (_, file) => {
+    expect(await refuse({ ...file, web: "" })).toEqual([]);
+  });
+
+  test("lets a new database pass after seven days", async () => {
+    cluster.changeLeader(7 * 24 * 3_600_000);
+    expect(await refuse({ pg: pg("new"), web: "" })).toEqual([]);
+  });
+
+  test("lets a new database pass if the whole stack was removed", async () => {
+    cluster.world.mustRun({ kind: "removeService", id: cluster.getService("web").id, by: "admin" });
+    await cluster.wait(10);
+    const id = assertPresent(cluster.world.state.networkByName("shop_default"), "the network").id;
+    cluster.world.mustRun({ kind: "removeNetwork", id });
+    expect(await refuse({ pg: pg("new") })).toEqual([]);
+  });
 });
 
 test("accepts only the losses that the label names", async () => {

@@ -6,6 +6,7 @@ import { listHiddenDirectories, listLostAnonymousVolumes } from "./anonymous-vol
 import { listLostCopies, listShorterRetention, listUnprotectedUpgrade } from "./copies.ts";
 import { listLostData } from "./data.ts";
 import { listDowngrades } from "./images.ts";
+import { listPrunedData } from "./renamed-services.ts";
 import { listRevertedSecrets } from "./secrets.ts";
 import { listCrossStackNames } from "./short-names.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
@@ -19,6 +20,7 @@ export function* listLosses(transition: Transition): Pausable<readonly Loss[]> {
   const { changed } = transition;
   return [
     ...listLostData(transition),
+    ...changed.flatMap((change) => listPrunedData(transition, change)),
     ...listLostAnonymousVolumes(transition),
     ...listHiddenDirectories(transition),
     ...listDowngrades(transition),

@@ -7,6 +7,7 @@ import type { Context } from "../context.ts";
 import { listLostCopies } from "./copies.ts";
 import { passGate } from "./gate.ts";
 import { listLosses } from "./losses.ts";
+import { listBypassedData } from "./renamed-services.ts";
 import { listRemovedSafeguards } from "./safeguards.ts";
 import { compareService } from "./transition.ts";
 
@@ -28,6 +29,6 @@ export function gateService(
   // `docker stack deploy` sends each service of the file on its own.
   const isDeploy =
     command.spec !== undefined && isComposeSpec(command.spec, (target) => draft.get("network", target) !== undefined);
-  const omissions = isDeploy ? listRemovedSafeguards(transition) : [];
+  const omissions = isDeploy ? [...listRemovedSafeguards(transition), ...listBypassedData(transition)] : [];
   return passGate([...losses, ...omissions], { command, holder: "service", labels: [service.spec.Labels] });
 }

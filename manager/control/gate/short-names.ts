@@ -3,6 +3,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { getNetworks } from "../../store/index.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { listNames } from "../service/shared-names.ts";
@@ -73,13 +74,20 @@ function listUsedName(view: IndexedView, client: Service, server: Service, netwo
   return hasName && mentionsHost(client, name) && !isDefinedInStack(view, client, name) ? [name] : [];
 }
 
-/** Recognizes `NAME:5432`, `//NAME`, `user@NAME` and `DB_HOST=NAME`, but not a value such as `DRIVER=redis`. */
 function mentionsHost(service: Service, name: string): boolean {
-  const { Env = [], Command = [], Args = [] } = getRequestedService(service).spec.TaskTemplate.ContainerSpec;
+  return listMentionedHosts(getRequestedService(service).spec, name).includes(name);
+}
+
+/**
+ * Recognizes `NAME:5432`, `//NAME`, `user@NAME` and `DB_HOST=NAME`, but not a value such as `DRIVER=redis`. Searches
+ * only the values that contain `filter`.
+ */
+export function listMentionedHosts({ TaskTemplate }: ServiceSpec, filter = ""): readonly string[] {
+  const { Env = [], Command = [], Args = [] } = TaskTemplate.ContainerSpec;
   const hosts = /(?:\/\/|@|host\w{0,20}=)([\w.-]+)(?=$|[\s/,?;]|:\d)|(?:^|[\s=,])([\w.-]+):\d/gi;
-  return [...Env, ...Command, ...Args].some(
-    (text) => text.includes(name) && [...text.matchAll(hosts)].some((match) => (match[1] ?? match[2]) === name),
-  );
+  return [...Env, ...Command, ...Args]
+    .filter((text) => text.includes(filter))
+    .flatMap((text) => [...text.matchAll(hosts)].flatMap((match) => match[1] ?? match[2] ?? []));
 }
 
 function isDefinedInStack(view: IndexedView, client: Service, name: string): boolean {
