@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
 import { type Outcome, skein } from "../test/session.ts";
 
@@ -147,6 +147,53 @@ test("refuses the old content after its version was removed, until a deploy has 
   await expect(deploy("old")).rejects.toThrow("may be from before its rotation");
   for (const content of ["new", "third"]) await deploy(content);
   expect(getMountedContent("shop_web")).toBe("third");
+});
+
+describe.each([
+  ["a stack's secret", { file: "source" }],
+  ["an external secret", { external: true, name: "shop_key" }],
+])("an unfinished rotation of %s", (_, key) => {
+  const deploy = (tag: number, secret: object = key): Promise<Outcome> => {
+    const file = { services: { web: { image: `nginx:${tag}`, secrets: ["key"] } }, secrets: { key: secret } };
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+    return run("stack deploy -d --resolve-image=never shop");
+  };
+  const deployNewContent = (): Promise<Outcome> =>
+    deploy(3, "file" in key ? { file: "new" } : { ...key, name: "shop_key.2" });
+  const getState = () => [getContainer("shop_web")?.Image, getMountedContent("shop_web")];
+  beforeEach(async () => {
+    writeFileSync(join(directory, "source"), "old");
+    if ("external" in key) await run("secret create shop_key old");
+    for (const tag of [1, 2]) await deploy(tag);
+    cluster.pauseTasks();
+    await run("secret rotate -d shop_key new");
+  });
+
+  test.each(["stack rollback -d shop", "service rollback -d --to 1 shop_web"])("survives `%s`", async (line) => {
+    const { stdout, stderr } = await run(line);
+    expect(getState()).toEqual(["nginx:1", "new"]);
+    expect(stdout + stderr).toContain("keeps the newer secret shop_key.2");
+  });
+
+  test("survives `docker service rollback`, and returns with --yes", async () => {
+    await cluster.docker(["service", "rollback", "-d", "shop_web"], directory);
+    expect(getState()).toEqual(["nginx:2", "new"]);
+    await run("service rollback -d --yes shop_web");
+    expect(getState()).toEqual(["nginx:2", "old"]);
+  });
+
+  test("survives the rollback of a later deploy", async () => {
+    await deployNewContent();
+    await run("stack rollback -d shop");
+    expect(getState()).toEqual(["nginx:2", "new"]);
+  });
+
+  test("does not stay after it was undone, if an unfinished deploy introduces the secret again", async () => {
+    await run("service rollback -d --yes shop_web");
+    await deployNewContent();
+    await run("stack rollback -d shop");
+    expect(getState()).toEqual(["nginx:2", "old"]);
+  });
 });
 
 test("warns that the ingress settings still refer to the previous version", async () => {

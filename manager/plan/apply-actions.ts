@@ -238,7 +238,10 @@ export function rollBack(
   if (previousSpec === undefined) return;
   const failedService = { ...service, updateStatus: paused };
   const previous = { spec: previousSpec, specVersion: previousSpecVersion };
-  const { spec, specVersion, kept, notices } = resolveServiceRollback(draft, failedService, previous, now);
+  const { spec, specVersion, kept, notices } = resolveServiceRollback(draft, failedService, previous, {
+    now,
+    isAutomatic: true,
+  });
   const target = keepCurrentReplicas(keepRunning(spec, service.spec), service);
   const keptLabels = kept.some(({ kind }) => kind === "access")
     ? Object.keys(spec.Labels)

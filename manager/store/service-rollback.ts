@@ -12,6 +12,7 @@ import {
   type KeptResult,
   type KeptSetting,
   keepSettings,
+  listSecretNames,
 } from "../../model/service/kept-settings.ts";
 import { listRevisions } from "../../model/service/revision.ts";
 import type { ConfiguredService } from "../../model/service/service.ts";
@@ -32,11 +33,12 @@ export interface ServiceRollback extends Version {
   readonly notices: readonly string[];
 }
 
+/** `isAutomatic` is set if the latest update has failed. If that update is a rotation, the new secret is the cause. */
 export function resolveServiceRollback(
   view: IndexedView,
   service: ConfiguredService,
   target: Version,
-  now: Instant,
+  { now, isAutomatic }: { readonly now: Instant; readonly isAutomatic?: true },
 ): ServiceRollback {
   const { spec: requested, previousSpec = requested } = service;
   // The other service keeps such a route. A conflict would otherwise block the rollback, and leave this service down.
@@ -49,6 +51,7 @@ export function resolveServiceRollback(
     requested,
     data: findDataSpec(view, service, now),
     working: [isUpdateUnfinished(service) ? previousSpec : requested],
+    requestedSecrets: isAutomatic ? [] : listSecretNames(requested),
     images: listImages(service),
     sharers,
   });

@@ -11,7 +11,7 @@ import { getStandbyPolicy } from "../labels/features/standby.ts";
 import { parsePublishOn, publishOnLabel } from "../labels/load-balancing.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { describeDatabasePort, listDatabasePorts } from "../network/database-ports.ts";
-import { getFirstVersionName } from "../stack/file-versions.ts";
+import { getFirstVersionName, getVersionNumber, isRotatedVersion } from "../stack/file-versions.ts";
 import { listDataSources } from "../stack/spec.ts";
 import { formatVolumeName } from "../volume/display-name.ts";
 import { isDatabaseService } from "./database-service.ts";
@@ -33,6 +33,8 @@ export interface CurrentState {
   readonly data: ServiceSpec | undefined;
   /** The specs that are known to work, the service's own first. A secret that only a failed update has may be its cause. */
   readonly working: readonly ServiceSpec[];
+  /** The secrets in use that no failed change has introduced. A rotated secret among them stays, even if it does not work yet. */
+  readonly requestedSecrets: readonly string[];
   /** The service's images, in the order of their first use. */
   readonly images: readonly string[];
   /** The volumes and host paths that the same rollback returns to another service. */
@@ -159,17 +161,24 @@ function listSecretUses({ TaskTemplate, Labels }: ServiceSpec): readonly SecretU
   ];
 }
 
+export function listSecretNames(spec: ServiceSpec): readonly string[] {
+  return listSecretUses(spec).map(({ name }) => name);
+}
+
 /** A secret's successor is a later version of it, or a later secret in the same place, as after a rotation with `docker`. */
 function keepSecrets(
   view: Pick<View, "secrets">,
   target: ServiceSpec,
-  { requested, working }: CurrentState,
+  { requested, working, requestedSecrets }: CurrentState,
 ): KeptResult {
   const uses = listSecretUses(target);
   if (uses.length === 0) return keepNothing(target);
   const rows = new Map([...view.secrets()].map((row) => [row.spec.Name, row]));
+  const rotated = requestedSecrets.flatMap((name) => rows.get(name) ?? []).filter(({ spec }) => isRotatedVersion(spec));
   const findSuccessor = ({ name, place }: SecretUse): Secret | undefined => {
     const old = rows.get(name);
+    const rotation = old && rotated.find((row) => isLaterVersion(row, old));
+    if (rotation !== undefined) return rotation;
     // A user removes a secret that has leaked, so any replacement is better than a failed rollback.
     for (const spec of old === undefined ? [requested, ...working] : working) {
       const candidates = listSecretUses(spec).flatMap((use) => {
@@ -206,6 +215,11 @@ function keepSecrets(
     },
     kept: [...names].map((name) => ({ kind: "secret", text: `the newer secret ${name}` })),
   };
+}
+
+function isLaterVersion({ spec }: Secret, { spec: old }: Secret): boolean {
+  const isVersion = getFirstVersionName(spec) === getFirstVersionName(old);
+  return isVersion && getVersionNumber(spec) > getVersionNumber(old) && spec.Data !== old.Data;
 }
 
 /** Docker's way to change a config ends with the removal of the old config, which must not block a rollback. */

@@ -1,3 +1,4 @@
+import { stackLabel } from "../labels/affinity.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { NamedLabels } from "./spec.ts";
 
@@ -8,8 +9,13 @@ export const fileKinds = ["secret", "config"] as const;
 /** On every version except the first. The value is the name of the first version. */
 const versionLabel = "skein.version-of";
 
-/** On a version that a rotation has stored, until a deploy has the same content. */
+/** On a stack's secret that a rotation has stored. The value is `true` until a deploy has the same content. */
 export const rotatedLabel = "skein.rotated";
+
+/** Whether a rotation has stored this version. Only a deploy can also store versions, and those belong to its stack. */
+export function isRotatedVersion(spec: NamedLabels): boolean {
+  return rotatedLabel in spec.Labels || (!(stackLabel in spec.Labels) && getVersionNumber(spec) > 1);
+}
 
 export function toVersion(spec: SecretOrConfigSpec, Name: string): SecretOrConfigSpec {
   return Name === spec.Name ? spec : { ...spec, Name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };

@@ -1,8 +1,6 @@
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
-import { listRouteReferences } from "../../../model/http/claims.ts";
-import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { listSecretNames } from "../../../model/service/kept-settings.ts";
 import type { Secret } from "../../../model/service/secret.ts";
-import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { getVersionNumber, groupVersions, rotatedLabel } from "../../../model/stack/file-versions.ts";
 import { isSameContent } from "../secret-config.ts";
 import type { Transition } from "./transition.ts";
@@ -15,7 +13,7 @@ export function listRevertedSecrets({ after: view, changed }: Transition): reado
   let families: ReadonlyMap<string, readonly Secret[]> | undefined;
   return changed.flatMap(({ name, before, after }) => {
     if (before === undefined || after === undefined) return [];
-    const [old, updated] = [listSecretNames(before.spec), listSecretNames(after.spec)];
+    const [old, updated] = [new Set(listSecretNames(before.spec)), new Set(listSecretNames(after.spec))];
     const dropped = [...old].filter((secret) => !updated.has(secret));
     if (dropped.length === 0 || updated.size === 0) return [];
     families ??= indexFamilies([...view.all("secret")]);
@@ -45,7 +43,7 @@ function isBlank({ spec: { Data } }: Secret): boolean {
 }
 
 function isRotated({ spec }: Secret): boolean {
-  return spec.Labels[rotatedLabel] !== undefined;
+  return spec.Labels[rotatedLabel] === "true";
 }
 
 /** Whether a user has removed a version that the rotations since the last deploy have replaced, such as a leaked password. */
@@ -59,13 +57,4 @@ function isDeployedVersionRemoved(used: Secret, versions: readonly Secret[]): bo
 function indexFamilies(secrets: readonly Secret[]): ReadonlyMap<string, readonly Secret[]> {
   const families = [...groupVersions(secrets).values()];
   return new Map(families.flatMap((versions) => versions.map(({ spec }) => [spec.Name, versions] as const)));
-}
-
-function listSecretNames(spec: ServiceSpec): ReadonlySet<string> {
-  return new Set([
-    ...(spec.TaskTemplate.ContainerSpec.Secrets ?? []).map(({ SecretName }) => SecretName),
-    ...listRouteReferences(getServiceSettings(spec).routes).flatMap(({ kind, name }) =>
-      kind === "secret" ? name : [],
-    ),
-  ]);
 }

@@ -272,7 +272,7 @@ export function checkRollback(
   { context, isExact }: RollbackOptions & { readonly context: Context },
 ): { readonly to: Version; readonly warnings: readonly string[]; readonly keepsAll: boolean } {
   const { spec, specVersion, notices } =
-    isExact === true ? { ...target, notices: [] } : resolveServiceRollback(draft, service, target, context.now);
+    isExact === true ? { ...target, notices: [] } : resolveServiceRollback(draft, service, target, context);
   // The spec's networks, secrets and configs may have been removed in the meantime.
   const to = { spec: validateAndResolveSpec(draft, keepCurrentReplicas(spec, service), service), specVersion };
   const warnings = [...checkWithFeatures(draft, to.spec, { service, context, isRollback: true }), ...notices];

@@ -20,7 +20,7 @@ export function previewServiceRollback(manager: ManagerBackend, call: Call): Api
     revision === undefined
       ? getRollbackTarget(service)
       : service.revisions?.find(({ number, wasHeld }) => number === revision && wasHeld !== true);
-  const Warnings = target ? resolveServiceRollback(view, service, target, manager.now()).notices : [];
+  const Warnings = target ? resolveServiceRollback(view, service, target, { now: manager.now() }).notices : [];
   return json(200, { Warnings, Confirmations: [] } satisfies ServiceRollbackPreview);
 }
 

@@ -9,7 +9,13 @@ import type { Config, Secret, SecretOrConfigSpec } from "../../../../model/servi
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
 import type { StackObjectChange } from "../../../../model/stack/api.ts";
-import { fileKinds, getNextVersionName, groupVersions, toVersion } from "../../../../model/stack/file-versions.ts";
+import {
+  fileKinds,
+  getNextVersionName,
+  groupVersions,
+  rotatedLabel,
+  toVersion,
+} from "../../../../model/stack/file-versions.ts";
 import { AuthorizationError } from "../../../authz/rbac/errors.ts";
 import { isVisible } from "../../../authz/rbac/visible-view.ts";
 import { isSameContent, type SecretOrConfigKind } from "../../../control/secret-config.ts";
@@ -89,7 +95,8 @@ function relabel(
   { kind, spec, existing }: FileRequest & { readonly existing: FileRow },
   actor: Actor,
 ): StackObjectChange {
-  const update = { version: existing.meta.version, spec: toVersion(spec, existing.spec.Name) };
+  const Labels = rotatedLabel in existing.spec.Labels ? { ...spec.Labels, [rotatedLabel]: "deployed" } : spec.Labels;
+  const update = { version: existing.meta.version, spec: toVersion({ ...spec, Labels }, existing.spec.Name) };
   if (isSame(update.spec.Labels, existing.spec.Labels)) return toChange(kind, update.spec, "keep");
   if (kind === "secret") executeAs(draft, { kind: "updateSecret", id: asId(existing.id), ...update }, actor);
   else executeAs(draft, { kind: "updateConfig", id: asId(existing.id), ...update }, actor);

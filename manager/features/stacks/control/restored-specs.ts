@@ -75,12 +75,14 @@ export function* chooseSpecs(view: IndexedView, target: Deploy, options: Restore
     else specs.set(spec.Name, spec);
   });
   // A service that the rollback creates again must not get a secret that the others have left behind.
+  const requestedSecrets = [...new Set(state.listNames().flatMap((name) => state.listRequestedSecrets(name)))];
   for (const [name, spec] of isExact === true ? [] : specs) {
     if (state.services.has(name) || spec !== recorded.get(name)) continue;
     const result = keepSettings(view, spec, {
       requested: spec,
       data: undefined,
       working: state.working,
+      requestedSecrets,
       images: [],
       sharers: [],
     });

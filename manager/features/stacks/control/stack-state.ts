@@ -6,10 +6,12 @@ import { isReservation } from "../../../../model/http/reservation.ts";
 import { parseAutoscale, withReplicas } from "../../../../model/labels/features/autoscaling.ts";
 import { getStopCause, isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { isHeld } from "../../../../model/release/hold.ts";
-import type { keepSettings } from "../../../../model/service/kept-settings.ts";
+import { type keepSettings, listSecretNames } from "../../../../model/service/kept-settings.ts";
+import { listRevisions } from "../../../../model/service/revision.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { listDataSources, type NamedLabels } from "../../../../model/stack/spec.ts";
+import type { PlannedService } from "../../../../model/stack/stack.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import { listHostSharers } from "../../../store/routes.ts";
 import { findDataSpec, hasLiveReplica, listImages } from "../../../store/service-rollback.ts";
@@ -45,6 +47,8 @@ export class StackState {
   readonly #deploys: readonly Deploy[];
   readonly #last: Deploy;
   readonly #written: ReadonlySet<string>;
+  /** The services that the latest revision has changed, if that revision is a deploy that has not succeeded. */
+  readonly #failedEntries: ReadonlyMap<string, PlannedService>;
   /** The specs that are known to work, by name. */
   readonly #baseline: ReadonlyMap<string, ServiceSpec>;
   readonly #namesByLabels: ReadonlyMap<Labels, string>;
@@ -64,6 +68,12 @@ export class StackState {
     this.#deploys = listDeploys(view, target.stack);
     this.#last = this.#deploys.at(-1) ?? target;
     this.#written = listWrittenNames(this.#last);
+    const failed = this.#last.revision.kind === "deploy" && !hasSucceeded(this.#last) ? this.#last.plan.services : [];
+    this.#failedEntries = new Map(
+      failed
+        .filter(({ name, effect }) => effect !== "keep" && this.#written.has(name))
+        .map((each) => [each.name, each]),
+    );
     this.working = listBaselineSpecs(view, findBaseline(view, target.stack, { now: options.now, isRollback: true }));
     this.#baseline = new Map(this.working.map((spec) => [spec.Name, spec]));
   }
@@ -148,9 +158,25 @@ export class StackState {
       requested: assertPresent(service?.spec ?? own, `the spec of service ${name}`),
       data,
       working: own === undefined ? this.working : [own, ...this.working],
+      requestedSecrets: this.listRequestedSecrets(name),
       images: service === undefined ? [] : listImages(service),
       sharers: this.#listSharers(name),
     };
+  }
+
+  /** Returns the service's secrets, except for those that a failed or unfinished deploy has introduced. */
+  listRequestedSecrets(name: string): readonly string[] {
+    const service = this.services.get(name);
+    if (service === undefined) return [];
+    const [current, entry] = [listSecretNames(service.spec), this.#failedEntries.get(name)];
+    if (entry === undefined) return current;
+    const revisions = listRevisions(service);
+    const written = revisions.find(({ number }) => number > (entry.before?.revision ?? 0));
+    if (written === undefined) return current;
+    const before = revisions.find(({ number }) => number === (written.base ?? written.number - 1));
+    const deployed = listSecretNames(getSpec(this.#view, entry));
+    // A rotation may also have followed the deploy.
+    return [...current.filter((secret) => !deployed.includes(secret)), ...(before ? listSecretNames(before.spec) : [])];
   }
 
   /** Returns the labels of the other services on the same hosts, as the target has them. */
