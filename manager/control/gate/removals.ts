@@ -6,7 +6,7 @@ import { isPreviewService } from "../../../model/stack/preview.ts";
 import { getOldCopy, isDeletedCopy, mayHoldLocalData, servesTasks } from "../../../model/volume/copy-state.ts";
 import { listStandbyCopies } from "../../../model/volume/standby.ts";
 import type { IndexedView } from "../../store/reads.ts";
-import { createUserLookup, followsVolumes, getAvailability } from "../../volume/copies.ts";
+import { createUserLookup, followsVolumes, getAvailability, isDetached } from "../../volume/copies.ts";
 import { describeStandbyOf } from "../../volume/recovery.ts";
 
 /* Lists the losses of the commands that give up stored data without changing a service. */
@@ -36,9 +36,19 @@ export function listForgottenData(view: IndexedView, name: string, nodeId: NodeI
   const copy = copies.find((each) => each.nodeId === nodeId);
   if (copy === undefined) return [];
   const standby = describeStandbyOf(view, name, ({ from }) => from === nodeId);
-  const effect = copies.length === 1 ? "the next task starts with an empty volume" : "tasks use the other copies";
+  const effect =
+    copies.length === 1
+      ? `the next task starts with an empty volume${describeKeptFiles(view, copy)}`
+      : "tasks use the other copies";
   const Message = `the data of volume ${name} on ${copy.hostname} is abandoned, and ${effect}${standby === undefined ? "" : `, although ${standby} instead`}`;
   return [{ Kind: "data", Name: toLossName("data", name), Message }];
+}
+
+/** A task that is pinned to the node of an abandoned copy, or has no other node, still mounts the copy's files. */
+export function describeKeptFiles(view: IndexedView, copy: Volume | undefined): string {
+  return copy === undefined || isDetached(view, copy)
+    ? ""
+    : `, unless it runs on ${copy.hostname}, which keeps the files`;
 }
 
 /**

@@ -16,6 +16,7 @@ import { requireRow } from "../../../control/check.ts";
 import type { CommandTable } from "../../../control/commands/definition.ts";
 import { checkAndRemoveNode, parseNodeRemoval } from "../../../control/commands/node.ts";
 import type { Context } from "../../../control/context.ts";
+import { describeKeptFiles } from "../../../control/gate/removals.ts";
 import { forgetVolume, useVolume } from "../../../control/volume.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
 import { describeNewerStandby, describeStandbyOf } from "../../../volume/recovery.ts";
@@ -151,7 +152,7 @@ function listEffects(draft: Draft, change: CopyChange, context: Context): readon
     return hasData(draft) && !hasData(trial)
       ? [
           ...abandoned,
-          `let the next task start with an empty volume ${change.name}${formatAlternative(describeStandbyOf(draft, change.name))}`,
+          `let the next task start with an empty volume ${change.name}${describeKeptFiles(draft, draft.volume(volumeId(change.nodeId, change.name)))}${formatAlternative(describeStandbyOf(draft, change.name))}`,
         ]
       : abandoned;
   }

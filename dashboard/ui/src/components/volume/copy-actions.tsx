@@ -79,7 +79,7 @@ export function CopyActions({ copy, copies }: CopyProps): ReactNode {
           variant="danger"
           label="Abandon this copy"
           icon={Ban}
-          description={`The scheduler ignores the data of ${Name} on ${Hostname} from now on. ${others.length === 0 ? "There is no other current copy, so the next task starts with an empty volume. " : ""}No files are deleted.`}
+          description={`The scheduler ignores the data of ${Name} on ${Hostname} from now on. ${others.length === 0 ? `There is no other current copy, so the next task starts with an empty volume, unless it runs on ${Hostname}. ` : ""}No files are deleted.`}
           command={formatCommand("volume forget", Name, "--node", getNodeArgument(copy))}
           run={(signal) => sendChange(getCopyPath(copy, "/forget"), { signal })}
         />
