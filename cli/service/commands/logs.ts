@@ -29,8 +29,9 @@ export async function printServiceLogs(
   const source = await findLogSource(context.api, name);
   if (source === undefined && values.all !== true)
     throw new CliError(`no such task or service: ${target}\nTo read the logs of a removed service, add --all.`);
-  if (source !== undefined && values.all !== true && values.grep.length === 0) {
-    if (source.isTty && values.raw !== true) throw new CliError("tty service logs only supported with --raw");
+  // Docker's route sends a TTY's output without frames, so its lines cannot get a prefix.
+  const needsFrames = source?.isTty === true && values.raw !== true;
+  if (source !== undefined && values.all !== true && values.grep.length === 0 && !needsFrames) {
     await printLogs(context, values, source);
     return 0;
   }

@@ -68,6 +68,11 @@ test("`stack logs` merges the services of all nodes by time, with and without a 
   expect((await run("stack logs shop cache")).stderr).toContain("service shop_cache not found");
 });
 
+test.each(["service logs", "logs"])("`%s` prefixes the lines of a service with a TTY", async (command) => {
+  const lines = await readLines(`${command} --no-task-ids shop_db`);
+  expect(lines.map((line) => line.replace(/@.*\|/, ""))).toEqual(["shop_db.1 ready", "shop_db.1 error: deadlock"]);
+});
+
 test("`--grep` matches plain text, and `--tail` counts the matching lines", async () => {
   expect(await readLines("stack logs --raw --grep error shop")).toEqual(["error: deadlock", "error: two"]);
   expect(await readLines("service logs --raw --grep ERROR -i shop_web")).toEqual(["Error: one", "error: two"]);
