@@ -20,6 +20,14 @@ test.each([
   expect(deploy(keys, more).problems).toContain(message);
 });
 
+test.each([
+  [{ release: "./migrate" }, "x-skein.release: must be a mapping such as {command: ./migrate}"],
+  [{ release: ["./migrate", "up"] }, 'x-skein.release: must be a mapping such as {command: ["./migrate","up"]}'],
+  [{ restart: "always" }, "x-skein.restart: must be a mapping such as {backoff: …}, with the keys backoff, max-delay"],
+])("names the keys of a section that has a single value: %j", (keys, message) => {
+  expect(deploy(keys).problems).toContain(message);
+});
+
 test("suggests the checks and their settings", () => {
   expect(getCompletions(["services", "web", "x-skein"], "key")).toContain("primary");
   expect(getCompletions(["services", "web", "x-skein", "ready"], "key")).toContain("command");

@@ -105,6 +105,14 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   }
   const labelKey = renamedKeys.get(key) ?? key;
   const type = findDeclaration(serviceLabels, `skein.${labelKey}`)?.type;
+  const children = type === undefined ? listChildKeys(`${key}.`) : [];
+  if (children.length > 0) {
+    const example = isScalar(value) ? String(value) : JSON.stringify(value);
+    fail(
+      location,
+      `must be a mapping such as {${children[0]}: ${children[0] === "command" ? example : "…"}}, with the keys ${children.join(", ")}`,
+    );
+  }
   // The managers' validator lists all labels for a key that is not a typing error.
   const closestKey = type === undefined ? findClosestWord(key, listLabelsOf("skein").map(toKey)) : undefined;
   if (closestKey !== undefined) fail(location, `unknown key (did you mean ${closestKey}?)`);
