@@ -130,7 +130,7 @@ export async function storeVersion(context: ClientContext, plan: RotationPlan, c
       `the name of the next version, ${nextName}, exceeds ${maxNameLength} characters: create a ${kind} with a shorter name and update the services`,
     );
   const { [versionLabel]: _, ...labels } = newest.Spec.Labels;
-  const Labels = kind === "secret" && stackLabel in labels ? { ...labels, [rotatedLabel]: "true" } : labels;
+  const Labels = stackLabel in labels ? { ...labels, [rotatedLabel]: "true" } : labels;
   return await storeFile(context, kind, { ...newest.Spec, Name: baseName, Labels, Data: content });
 }
 

@@ -9,7 +9,7 @@ export const fileKinds = ["secret", "config"] as const;
 /** On every version except the first. The value is the name of the first version. */
 const versionLabel = "skein.version-of";
 
-/** On a stack's secret that a rotation has stored. The value is `true` until a deploy has the same content. */
+/** On a stack's secret or config that a rotation has stored. The value is `true` until a deploy has the same content. */
 export const rotatedLabel = "skein.rotated";
 
 /** Whether a rotation has stored this version. Only a deploy can also store versions, and those belong to its stack. */
