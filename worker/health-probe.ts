@@ -1,7 +1,7 @@
 import { type MonotonicTime, never } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
-import type { CheckResult } from "../model/task/checks.ts";
+import { type CheckResult, healthRecheckFailure } from "../model/task/checks.ts";
 import type { AwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
 
@@ -44,7 +44,7 @@ export function getRecheckTime({ healthProbe }: ProbedTask): MonotonicTime {
 /** A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. It stops no traffic. */
 export function getRecheckFailure({ healthProbe }: ProbedTask): CheckResult | undefined {
   if (healthProbe?.firstPassedAt === undefined || healthProbe.hasPassed) return undefined;
-  return { isPassing: false, output: "the health check passed at first, but fails now", keepsTraffic: true };
+  return healthRecheckFailure;
 }
 
 /**

@@ -51,9 +51,23 @@ export function withholdsTraffic(checks: CheckResults | undefined): boolean {
   return checks?.ready?.isPassing === false && checks.ready.keepsTraffic !== true && checks.primary?.isPassing !== true;
 }
 
+/** A worker reports a health check that fails after its first success in place of the `ready` check. */
+export const healthRecheckFailure: CheckResult = {
+  isPassing: false,
+  output: "it passed only at first",
+  keepsTraffic: true,
+};
+
+/** Names the check that makes the task unready. */
+export function getUnreadyCheckName({ status }: Pick<Task, "status">): string {
+  return status.checks?.ready?.output === healthRecheckFailure.output ? "health check" : "ready check";
+}
+
 /** Returns undefined unless the task fails its `ready` check. */
 export function describeUnready({ status }: Pick<Task, "status">): string | undefined {
-  return failsReadyCheck({ status }) ? `ready check fails: ${status.checks?.ready?.output}` : undefined;
+  return failsReadyCheck({ status })
+    ? `${getUnreadyCheckName({ status })} fails: ${status.checks?.ready?.output}`
+    : undefined;
 }
 
 /** Whether the last report says that the task passes its `primary` check. The task's node may be down by now. */

@@ -3,9 +3,16 @@ import { assertPresent } from "../../../base/assert.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import { selectBackends } from "../../../model/task/backends.ts";
-import { type CheckResult, type CheckResults, getTaskChecks } from "../../../model/task/checks.ts";
+import {
+  type CheckResult,
+  type CheckResults,
+  describeUnready,
+  getTaskChecks,
+  healthRecheckFailure,
+} from "../../../model/task/checks.ts";
 import { isRunning, type Task } from "../../../model/task/task.ts";
 import { getTrafficRole } from "../../../model/task/traffic-role.ts";
+import { findReadyDeadline } from "../../plan/reconcile/unready.ts";
 import { evaluateHealth } from "../../plan/rollout/health.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
@@ -57,6 +64,14 @@ test("reports a task that stays unready, and an outage if no task is ready", () 
   ]);
   report({ ready: fail, primary: fail });
   expect(listProblems(60_000)).toEqual([expect.stringContaining("error: db is not ready")]);
+});
+
+test("names the health check if that check makes a task unready", () => {
+  report({ ready: healthRecheckFailure, primary: pass });
+  expect(describeUnready(getTask(1))).toBe("health check fails: it passed only at first");
+  expect(listProblems(60_000)).toEqual([expect.stringContaining("the health check of slot 1 on m1 fails")]);
+  const { cause } = findReadyDeadline(script.world.state, getService(), [getTask(1)], []) ?? {};
+  expect(cause).toBe("the health check still fails after 1m: it passed only at first");
 });
 
 test("reports a missing primary and two primaries, but not a switchover", () => {

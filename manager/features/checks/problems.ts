@@ -7,7 +7,12 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import { isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { failsReadyCheck, passesPrimaryCheck, withholdsTraffic } from "../../../model/task/checks.ts";
+import {
+  failsReadyCheck,
+  getUnreadyCheckName,
+  passesPrimaryCheck,
+  withholdsTraffic,
+} from "../../../model/task/checks.ts";
 import { isRunning, type Task } from "../../../model/task/task.ts";
 
 /** A start, an election and a switchover all cause these states briefly. */
@@ -60,7 +65,7 @@ function checkReadiness(view: View, name: string, running: readonly Task[], now:
     level: isServed ? "warning" : "error",
     state: isServed ? "degraded" : "not ready",
     title: `${isServed ? subject : `${name} is`} not ready`,
-    cause: `the ready check of ${describeTask(view, task)} fails: ${task.status.checks?.ready?.output}`,
+    cause: `the ${getUnreadyCheckName(task)} of ${describeTask(view, task)} fails: ${task.status.checks?.ready?.output}`,
     since: getSince(task),
     task: task.id,
   };

@@ -4,7 +4,7 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getMajority, isMember } from "../../../model/service/members.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
-import { failsReadyCheck } from "../../../model/task/checks.ts";
+import { failsReadyCheck, getUnreadyCheckName } from "../../../model/task/checks.ts";
 import { getUpSince, isAvailable, isRunning, type Task } from "../../../model/task/task.ts";
 
 /* A `ready` check never stops a task, so a new task that keeps failing the check must fail its update by a deadline. */
@@ -45,6 +45,6 @@ export function findReadyDeadline(
   const fix = keepsTraffic
     ? ""
     : "; if the application needs more time, raise --health-start-period (healthcheck.start_period)";
-  const cause = `the ready check still fails after ${formatWaitTime(timeoutMs)}: ${output}${fix}`;
+  const cause = `the ${getUnreadyCheckName(task)} still fails after ${formatWaitTime(timeoutMs)}: ${output}${fix}`;
   return { task, at: getDeadline(task), cause };
 }

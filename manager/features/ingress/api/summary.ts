@@ -23,7 +23,7 @@ import { formatHostnames } from "../../../../model/node/description.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { isUnconfirmed, selectBackends } from "../../../../model/task/backends.ts";
-import { failsReadyCheck } from "../../../../model/task/checks.ts";
+import { failsReadyCheck, getUnreadyCheckName } from "../../../../model/task/checks.ts";
 import { type ClosedPorts, describeClosedPorts } from "../../../../model/task/closed-ports.ts";
 import { isRunning, type Task } from "../../../../model/task/task.ts";
 import { countRunning, findTaskProblems } from "../../../problems/task-problem.ts";
@@ -157,7 +157,9 @@ function describeMissingTasks(view: View, service: Service, now: Instant): reado
   const unready = [...view.tasksOfService(service.id)].find((task) => isRunning(task) && failsReadyCheck(task));
   return [
     ...problems.map(({ title, cause }) => `${title}: ${cause}`),
-    ...(unready ? [`A task of ${name} fails its ready check: ${unready.status.checks?.ready?.output}`] : []),
+    ...(unready
+      ? [`A task of ${name} fails its ${getUnreadyCheckName(unready)}: ${unready.status.checks?.ready?.output}`]
+      : []),
   ];
 }
 
