@@ -17,11 +17,11 @@ import {
   requireService,
   requireTaskPrivileges,
 } from "../../authz/rbac/commands.ts";
-import { recordLeftData, settleLeftData } from "../../volume/left-data.ts";
 import { describeRequestedSpec } from "../audit/describe.ts";
 import { done } from "../check.ts";
 import { gateService } from "../gate/service.ts";
 import { removeServiceAndCloseRoutes, removeUnneededReservations } from "../service/closed-routes.ts";
+import { recordLeftData, settleLeftData } from "../service/left-data.ts";
 import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
 import { createService, updateService } from "../service/service.ts";

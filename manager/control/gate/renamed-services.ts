@@ -12,7 +12,7 @@ import { getImageName } from "../../../model/volume/database.ts";
 import { formatVolumeName } from "../../../model/volume/display-name.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { createUserLookup } from "../../volume/copies.ts";
-import { type LeftData, listReplacedLeftData } from "../../volume/left-data.ts";
+import { type LeftData, listReplacedLeftData } from "../service/left-data.ts";
 import { listReplacedMounts } from "./data.ts";
 import { listMentionedHosts } from "./short-names.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";

@@ -55,13 +55,17 @@ test("checks a move without starting it", async () => {
   expect(await getStates()).toEqual(["w1 current"]);
 });
 
+test("promises no empty volume on the node that keeps the files of a forgotten copy", async () => {
+  await cli("service stop db");
+  expect(await cli("volume forget db_data --node w1")).toMatchObject(failure("unless it runs on w1"));
+});
+
 test("shows the effects of use and forget without changing a copy", async () => {
   expect(await cli("volume forget db_data --node w1 --dry-run")).toMatchObject(failure("is in use"));
   await cli("service stop db");
   expect((await cli("volume forget db_data --node w1 --dry-run")).stdout).toMatch(
     /abandon volume db_data on w1.*empty volume db_data, unless it runs on w1/s,
   );
-  expect(await cli("volume forget db_data --node w1")).toMatchObject(failure("unless it runs on w1"));
   await addCopy("db_data");
   expect((await cli("volume use db_data --node w2 --dry-run")).stdout).toMatch(
     /switch to volume db_data on w2.*abandon volume db_data on w1/s,

@@ -1,21 +1,21 @@
-import type { Instant } from "../../base/clock.ts";
-import { releasedVolumeRetentionMs } from "../../model/cluster/replica.ts";
-import type { View } from "../../model/cluster/view.ts";
-import type { FormerMount, Volume } from "../../model/cluster/volume.ts";
-import { stackLabel } from "../../model/labels/affinity.ts";
-import { getRequestedService, getServingService } from "../../model/release/hold.ts";
-import { isDataMount } from "../../model/service/mount-kind.ts";
-import { omitIgnoredData } from "../../model/service/outside-data.ts";
-import type { ConfiguredService } from "../../model/service/service.ts";
-import type { Mount } from "../../model/service/spec.ts";
-import { attractsTasks, isDeletedCopy } from "../../model/volume/copy-state.ts";
-import { normalizePath } from "../../model/volume/data-mount.ts";
-import { getImageName, isDatabaseDirectory } from "../../model/volume/database.ts";
-import { formatVolumeName } from "../../model/volume/display-name.ts";
-import type { Draft } from "../store/draft.ts";
-import type { IndexedView } from "../store/reads.ts";
-import { expandMounts, getNextTask, getTemplateNode } from "./copies.ts";
-import { applyCopyEvent } from "./transitions.ts";
+import type { Instant } from "../../../base/clock.ts";
+import { releasedVolumeRetentionMs } from "../../../model/cluster/replica.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { FormerMount, Volume } from "../../../model/cluster/volume.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getRequestedService, getServingService } from "../../../model/release/hold.ts";
+import { isDataMount } from "../../../model/service/mount-kind.ts";
+import { omitIgnoredData } from "../../../model/service/outside-data.ts";
+import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { Mount } from "../../../model/service/spec.ts";
+import { attractsTasks, isDeletedCopy } from "../../../model/volume/copy-state.ts";
+import { normalizePath } from "../../../model/volume/data-mount.ts";
+import { getImageName, isDatabaseDirectory } from "../../../model/volume/database.ts";
+import { formatVolumeName } from "../../../model/volume/display-name.ts";
+import type { Draft } from "../../store/draft.ts";
+import type { IndexedView } from "../../store/reads.ts";
+import { expandMounts, getNextTask, getTemplateNode } from "../../volume/copies.ts";
+import { applyCopyEvent } from "../../volume/transitions.ts";
 
 /*
  * `docker stack deploy --prune` removes a renamed service before it creates the successor. The removed service's row may
