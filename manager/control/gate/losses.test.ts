@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
 import { LossError } from "../../../model/cluster/loss.ts";
 import type { StackDeployRequest } from "../../../model/stack/api.ts";
 import { deployer, StackClient, type StackFile } from "../../features/stacks/test/client.ts";
@@ -243,6 +244,11 @@ describe("after a client has removed a database", () => {
     ["a service with other data", { cache: "image=redis:7 volume=cache:/data" }],
   ])("lets %s pass", async (_, file) => {
     expect(await refuse({ ...file, web: "" })).toEqual([]);
+  });
+
+  test("promises no empty volume on the node that keeps the files of a forgotten copy", () => {
+    const forget = { kind: "forgetVolume", name: "old", nodeId: asId<"node">("m1"), by: "admin" } as const;
+    expect(() => cluster.world.mustRun(forget)).toThrow("an empty volume, unless it runs on m1");
   });
 
   test("lets a new database pass after seven days", async () => {

@@ -55,11 +55,6 @@ test("checks a move without starting it", async () => {
   expect(await getStates()).toEqual(["w1 current"]);
 });
 
-test("promises no empty volume on the node that keeps the files of a forgotten copy", async () => {
-  await cli("service stop db");
-  expect(await cli("volume forget db_data --node w1")).toMatchObject(failure("unless it runs on w1"));
-});
-
 test("shows the effects of use and forget without changing a copy", async () => {
   expect(await cli("volume forget db_data --node w1 --dry-run")).toMatchObject(failure("is in use"));
   await cli("service stop db");
