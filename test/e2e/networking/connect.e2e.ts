@@ -33,7 +33,8 @@ beforeAll(async () => {
   await on("m1", "network create -d overlay --attachable --subnet 10.62.0.0/24 --ip-range 10.62.0.8/30 --ipv6 back");
   await on("m1", "network create -d overlay closed");
   const where = "--network front --network back --constraint node.hostname==w2 --stop-signal KILL";
-  await on("m1", `service create -d --name web ${where}`, ...serve("web"));
+  // The tests need all four addresses of back. If a node condition gave the task a successor, that task would take one.
+  await on("m1", `service create -d --name web ${where} --restart-condition none`, ...serve("web"));
   await on("w1", "run -d --name plain -p 8061:80", ...serve("plain"));
   await on("m2", "run -d --name born --network front -p 8062:80", ...serve("born"));
   [web = plain] = await waitForContainers("web", 1);
