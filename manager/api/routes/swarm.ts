@@ -1,11 +1,14 @@
-import { SkeinError } from "../../../base/error.ts";
+import { badRequest, SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
-import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { Cluster, SwarmSpec } from "../../../model/cluster/cluster.ts";
+import { clusterNameLabel } from "../../../model/cluster/name.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { oldestPeerVersion } from "../../../model/shared/supported-versions.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
 import { convertSwarm } from "../convert/swarm.ts";
+import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
 import { parseLenientBoolean, parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
@@ -66,6 +69,7 @@ export async function updateSwarm(manager: ManagerBackend, call: Call): Promise<
   const rotatesUnlockKey = parseStrictBoolean(call.query, "rotateManagerUnlockKey");
   const requested = parseSwarmSpec(readJson(call));
   validateSwarmSpec(requested, getCluster(manager.view()).spec);
+  rejectOutdatedCli(call, requested, getCluster(manager.view()).spec);
   const { config, root } = await manager.prepareCa(requested.CAConfig);
   const spec = { ...requested, CAConfig: config };
   const newTokens = {
@@ -81,6 +85,18 @@ export async function updateSwarm(manager: ManagerBackend, call: Call): Promise<
     call.signal,
   );
   return empty(200);
+}
+
+/**
+ * An unsupported CLI removes the cluster's name by omitting its label, which now keeps the name. Every `skein` CLI sends
+ * an idempotency key and no user agent, and a supported CLI never omits the label.
+ */
+function rejectOutdatedCli(call: Call, requested: SwarmSpec, current: SwarmSpec): void {
+  if (!hasIdempotencyKey(call) || "user-agent" in call.headers) return;
+  if (clusterNameLabel in requested.Labels || !(clusterNameLabel in current.Labels)) return;
+  throw badRequest(
+    `failed to update the swarm: the request omits the label ${clusterNameLabel}, as a CLI before ${oldestPeerVersion} does: upgrade the CLI. Another client must send that label, or a User-Agent header`,
+  );
 }
 
 function getCluster(view: View): Cluster {
