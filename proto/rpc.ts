@@ -54,11 +54,13 @@ export const authority = {
 export const managers = {
   join: rpc("unary", "/skein.v1.Managers/Join", v1.JoinManagerRequest, v1.JoinManagerResponse),
   leave: rpc("unary", "/skein.v1.Managers/Leave", v1.LeaveManagerRequest, v1.LeaveManagerResponse),
+  checkJoin: rpc("unary", "/skein.v1.Managers/CheckJoin", v1.CheckJoinRequest, v1.CheckJoinResponse),
   compareGenerations: rpc("unary", "/skein.v1.Managers/CompareGenerations", v1.GenerationClaim, v1.GenerationClaim),
   ping: rpc("unary", "/skein.v1.Managers/Ping", v1.PingRequest, v1.PingResponse),
   forward: rpc("serverStream", "/skein.v1.Managers/Forward", v1.ForwardRequest, v1.ForwardResponse),
   readPoint: rpc("unary", "/skein.v1.Managers/ReadPoint", v1.ReadPointRequest, v1.ReadPointResponse),
   readPoints: rpc("duplex", "/skein.v1.Managers/ReadPoints", v1.ReadPointRequest, v1.ReadPointResponse),
+  tunnel: rpc("duplex", "/skein.v1.Managers/Tunnel", v1.TunnelPart, v1.TunnelPart),
 } as const;
 
 export const dispatcher = {

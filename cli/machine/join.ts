@@ -67,7 +67,11 @@ export async function applyJoin(
     const nodes = await listNodes(cluster);
     const unhealthyNode = nodes.find((node) => ids.has(node.ID) && describeHealthProblem(node) !== undefined);
     if (unhealthyNode !== undefined) return `${getNodeName(unhealthyNode)} is ${describeHealthProblem(unhealthyNode)}`;
-    return steps.some(({ role }) => role === "manager") ? describePendingVotes(nodes) : undefined;
+    const votes = steps.some(({ role }) => role === "manager") ? describePendingVotes(nodes) : undefined;
+    if (votes === undefined) return undefined;
+    // After a failed join, a closed port withholds the vote. The count is still true if the cause cannot be read.
+    const encryption = await cluster.get("/skein/v1/encryption").catch(() => undefined);
+    return [votes, ...(encryption?.WaitingFor ?? [])].join(": ");
   });
   return cluster;
 }

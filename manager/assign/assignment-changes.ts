@@ -5,6 +5,7 @@ import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { containerNameLabel } from "../../model/labels/stack.ts";
 import { logArchiveSizeLabel } from "../../model/logs/archive.ts";
+import { awaitsEncryption } from "../../model/network/encryption.ts";
 import { getPathMtu, isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService, isHeld } from "../../model/release/hold.ts";
@@ -84,6 +85,8 @@ export class AssignmentChanges {
         if (pair.row?.dataPathPort !== pair.before?.dataPathPort) this.affectsAllNodes = true;
         if (getTrustedRootsKey(pair.row) !== getTrustedRootsKey(pair.before)) this.affectsAllNodes = true;
         if (!isSame(pair.row?.encryption, pair.before?.encryption)) this.affectsAllNodes = true;
+        for (const id of pair.before?.encryption?.waitingNodes ?? [])
+          if (!awaitsEncryption(pair.row, id)) this.peers.add(id);
         if (pair.row?.spec.Labels[logArchiveSizeLabel] !== pair.before?.spec.Labels[logArchiveSizeLabel])
           this.affectsAllNodes = true;
         return;

@@ -4,6 +4,7 @@ import type { View } from "../../model/cluster/view.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getExtraSubnets } from "../../model/network/addressing.ts";
+import { awaitsEncryption } from "../../model/network/encryption.ts";
 import { isHostOrNoneNetwork } from "../../model/network/local.ts";
 import type { Network } from "../../model/network/network.ts";
 import { getPathMtu, isDownOrLocked, type Node } from "../../model/node/node.ts";
@@ -52,8 +53,8 @@ export function buildPeerItem(view: IndexedView, peer: Node): PeerItem | undefin
     ...(pathMtu !== undefined && { pathMtu }),
     ...(sourceAddresses.length > 0 && { sourceAddresses }),
     // Check the Raft membership rather than the role. After a recovery or a restore, a failed manager still has a
-    // manager certificate but is no longer a Raft member.
-    ...(peer.manager !== undefined && { isManager: true }),
+    // manager certificate but is no longer a Raft member. A new manager's closed port must not fail the others' probes.
+    ...(peer.manager !== undefined && !awaitsEncryption(view.cluster(), peer.id) && { isManager: true }),
     ...(isDown && { isDown }),
     ...(fenced.length > 0 && { fenced }),
     ...(replaced.length > 0 && { replaced }),

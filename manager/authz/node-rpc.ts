@@ -24,11 +24,13 @@ export const allowedCallers: Readonly<Record<string, CallerRule>> = {
   [authority.formerKey.path]: "anybody", // Anyone may call this RPC, because its handler requires proof that the caller has the unlock key.
   [managers.join.path]: "manager",
   [managers.leave.path]: "manager",
+  [managers.checkJoin.path]: "node",
   [managers.ping.path]: "node", // Workers use Ping to verify a new manager address.
   [managers.compareGenerations.path]: "rival", // The handler ignores the claim of a removed or demoted manager.
   [managers.forward.path]: "manager",
   [managers.readPoint.path]: "manager",
   [managers.readPoints.path]: "manager",
+  [managers.tunnel.path]: "manager",
   [dispatcher.session.path]: "node",
   [dispatcher.publishLog.path]: "node",
   [dispatcher.attach.path]: "node",

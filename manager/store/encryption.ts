@@ -1,6 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import { invalid } from "../../base/error.ts";
-import type { Id } from "../../base/id.ts";
+import type { Id, NodeId } from "../../base/id.ts";
 import type { Cluster, SwarmSpec } from "../../model/cluster/cluster.ts";
 import {
   type ClusterEncryption,
@@ -13,6 +13,7 @@ import {
   findMissingSupport,
   listDisablingObstacles,
   listEnablingObstacles,
+  reachesManagers,
   shouldEncrypt,
 } from "../../model/network/encryption-progress.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -32,12 +33,22 @@ export function advanceEncryption(draft: Draft, nodes: readonly Node[], context:
     const cluster = draft.cluster();
     if (cluster === undefined) return;
     const phase = getNextPhase(draft, cluster, nodes);
-    if (phase === cluster.encryption?.phase) return;
-    // While the nodes switch, those that are still probing would reply to a waiting node in plaintext.
-    const waitingNodes =
-      phase === "on" || !shouldEncrypt(cluster, nodes) ? undefined : cluster.encryption?.waitingNodes;
-    storeEncryption(draft, phase === undefined ? {} : { phase, ...(waitingNodes && { waitingNodes }) }, context);
+    const waitingNodes = listWaitingNodes(draft, cluster, nodes);
+    const { phase: before, waitingNodes: waitedBefore = [] } = cluster.encryption ?? {};
+    if (phase === before && waitingNodes.length === waitedBefore.length) return;
+    const waiting = waitingNodes.length > 0 && { waitingNodes };
+    storeEncryption(draft, phase === undefined ? {} : { phase, ...waiting }, context);
   }
+}
+
+function listWaitingNodes(draft: Draft, cluster: Cluster, nodes: readonly Node[]): readonly NodeId[] {
+  const { phase, waitingNodes = [] } = cluster.encryption ?? {};
+  return waitingNodes.filter((id) => {
+    const node = draft.node(id);
+    if (node === undefined || !shouldEncrypt(cluster, nodes)) return false;
+    // While the nodes switch, those that are still probing would reply to a waiting node in plaintext.
+    return phase !== "on" || !reachesManagers(node);
+  });
 }
 
 function getNextPhase(draft: Draft, cluster: Cluster, nodes: readonly Node[]): EncryptionPhase | undefined {

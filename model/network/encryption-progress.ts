@@ -5,7 +5,13 @@ import type { View } from "../cluster/view.ts";
 import { getHostname } from "../node/description.ts";
 import type { Node } from "../node/node.ts";
 import { hasOlderVersion } from "../node/version.ts";
-import { type EncryptionStatus, encryptionLabels, getEncryptionProblem, isClusterEncrypted } from "./encryption.ts";
+import {
+  awaitsEncryption,
+  type EncryptionStatus,
+  encryptionLabels,
+  getEncryptionProblem,
+  isClusterEncrypted,
+} from "./encryption.ts";
 
 const localRanges = ["127.0.0.0/8", "169.254.0.0/16", "::1/128", "fe80::/10"].flatMap(
   (text) => parseIpRange(text) ?? [],
@@ -62,6 +68,21 @@ export function listDisablingObstacles({ encryption }: Cluster, nodes: readonly 
     .map((node) => `node ${getName(node)} has not applied the change yet`);
 }
 
+/** Whether a manager responds to the node's probes, which use WireGuard in an encrypted cluster. */
+export function reachesManagers({ description }: Node): boolean {
+  return description !== undefined && (description.meshReach ?? "managers") === "managers";
+}
+
+/** Lists why a new node gets no traffic yet. */
+export function listAdmissionObstacles(view: View, node: Node): readonly string[] {
+  const cluster = view.cluster();
+  if (!awaitsEncryption(cluster, node.id)) return [];
+  if (cluster?.encryption?.phase !== "on") return getEncryptionStatus(view).WaitingFor;
+  const [name, { port }] = [getName(node), cluster.encryption];
+  if (node.status.state !== "ready") return [`node ${name} is not ready: check the log of skeind on that node`];
+  return [`node ${name} does not reach the managers through WireGuard: open ${port}/udp between the nodes`];
+}
+
 function getName(node: Node): string {
   return getHostname(node) || node.id;
 }
@@ -74,7 +95,7 @@ export function getEncryptionStatus(view: View): EncryptionStatus {
     if (phase === undefined) return { State: "off", WaitingFor: [] };
     return { State: "disabling", WaitingFor: listDisablingObstacles(cluster, nodes) };
   }
-  if (phase === "on") return { State: "on", WaitingFor: [] };
+  if (phase === "on") return { State: "on", WaitingFor: nodes.flatMap((node) => listAdmissionObstacles(view, node)) };
   const obstacles = listEnablingObstacles(cluster, nodes);
   // The managers do not start while a service publishes the port, and only that leaves a cluster without a phase.
   const isPortTaken = phase === undefined && obstacles.length === 0;

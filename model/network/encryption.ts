@@ -37,7 +37,7 @@ export interface ClusterEncryption {
   readonly covers: "nothing" | "networks" | "mesh";
   /** Absent while only the networks with the `encrypted` option use WireGuard. */
   readonly phase?: EncryptionPhase;
-  /** The nodes whose traffic would be the first to be exposed. See `awaitsEncryption`. */
+  /** The new nodes that have no proven encrypted path to the cluster yet. See `awaitsEncryption`. */
   readonly waitingNodes?: readonly NodeId[];
   /** WireGuard's UDP port on every node. */
   readonly port: number;
@@ -68,7 +68,7 @@ export interface NodeEncryption {
 /** The response of `GET /skein/v1/encryption`. */
 export interface EncryptionStatus {
   readonly State: "off" | "enabling" | "on" | "disabling";
-  /** The reasons why `enabling` or `disabling` has not finished, each with its fix. */
+  /** The reasons why `enabling`, `disabling` or a node's join has not finished, each with its fix. */
   readonly WaitingFor: readonly string[];
 }
 
@@ -115,7 +115,7 @@ export function isEncryptionChanging(holder: Pick<Cluster, "encryption"> | undef
 
 /**
  * Whether the node must exchange no traffic of tasks yet. Such a node gets no networked tasks, no ports of the routing
- * mesh and no HTTP routes until every node sends encrypted traffic.
+ * mesh, no HTTP routes and no vote, until the cluster is encrypted and the node has reached a manager through WireGuard.
  */
 export function awaitsEncryption(cluster: Pick<Cluster, "encryption"> | undefined, id: NodeId): boolean {
   return cluster?.encryption?.waitingNodes?.includes(id) === true;

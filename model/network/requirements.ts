@@ -98,7 +98,7 @@ function getOverlays({ Networks = [] }: TaskSpec, view: View): readonly Network[
 type RequirementName = keyof typeof requirements;
 /**
  * A network requirement. `{ reachableOr: id }` is the same as `reachability`, but exempts the node with that ID.
- * `{ waitingNodes }` excludes the nodes that wait for the cluster to be encrypted.
+ * `{ waitingNodes }` excludes the nodes that wait for their encrypted connection.
  */
 export type NetworkRequirement =
   | RequirementName
@@ -132,7 +132,7 @@ export function findUnmetRequirements(required: readonly NetworkRequirement[], n
     if (typeof name === "string") return requirements[name].check(node) ?? [];
     const isWaiting = "waitingNodes" in name && name.waitingNodes.includes(node.id);
     return isWaiting
-      ? "its traffic would cross a public network, and the cluster is not encrypted yet; run `skein doctor`"
+      ? "it has no encrypted connection to the cluster yet; open WireGuard's port (4790/udp by default), or run `skein doctor`"
       : [];
   });
 }

@@ -68,6 +68,11 @@ export function describeUnsupportedWork(description: NodeDescription | undefined
   return `${name} runs Skein ${oldestPeerVersion}, which would ignore a part of this work (${field}): upgrade ${name} first, with \`skein machine upgrade\``;
 }
 
+/** Explains why a manager of the previous version cannot connect to another node's Docker Engine. */
+export function describeOlderManager(name: string): string {
+  return `${name} runs Skein ${oldestPeerVersion}, which cannot reach containers through upgraded nodes: upgrade ${name} with \`skein machine upgrade\`, or run the command on the container's node`;
+}
+
 function findNewField(value: unknown): string | undefined {
   if (typeof value !== "object" || value === null) return undefined;
   // The previous version knows `isExclusive` only in a backup job.

@@ -49,7 +49,7 @@ const shortTimeoutMs = 2_000;
  * Joins the cluster whose root CA matches the join token, and returns the new node's certificate. The returned list of
  * managers starts with the leader. Throws SkeinError.
  */
-export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
+export async function enroll(request: EnrollRequest): Promise<IssuedIdentity & { readonly awaitsEncryption: boolean }> {
   const { remote, token, signal, availability, dataPathAddress, description } = request;
   const { digest } = parseJoinToken(token);
   const encodedDescription = description === undefined ? new Uint8Array() : Buffer.from(JSON.stringify(description));
@@ -72,10 +72,11 @@ export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
       description: encodedDescription,
       noVote: request.noVote === true,
     };
-    return validateIssuedCertificate(await requestCertificate(connection, issueRequest, { root, remote, signal }), {
-      key,
-      root,
-    });
+    const response = await requestCertificate(connection, issueRequest, { root, remote, signal });
+    return {
+      ...validateIssuedCertificate(response, { key, root }),
+      awaitsEncryption: response.awaitsEncryption === true,
+    };
   } finally {
     connection.close();
   }

@@ -312,6 +312,12 @@ export class Member {
     this.#roles.record({ kind: removed ? "removedFromRaft" : "joinedRaft" });
   }
 
+  /** Requests the reasons why this node's join is incomplete. Throws SkeinError. */
+  async listJoinObstacles(signal: AbortSignal): Promise<readonly string[]> {
+    const settings = this.#getLeaderCallSettings(AbortSignal.any([signal, this.#stopped.signal]));
+    return (await callLeader(managersRpc.checkJoin, {}, settings)).waitingFor ?? [];
+  }
+
   /** Asks the leader to remove this manager from Raft, so that quorum no longer depends on this manager's vote. */
   async leaveManagers(signal: AbortSignal): Promise<void> {
     const settings = { ...this.#getLeaderCallSettings(signal), addresses: this.#otherManagers(), leaderWaitMs: 3_000 };

@@ -32,7 +32,7 @@ import type { ApiRelayTarget } from "../api/relay-client.ts";
 import { startLockedWorker } from "../autolock/locked-worker.ts";
 import { MemoryCredentials } from "../autolock/memory-credentials.ts";
 import { decryptLockedIdentity, waitForManagersToLock } from "../autolock/unlock.ts";
-import { enroll } from "../certificates/enroll.ts";
+import { enroll, type IssuedIdentity } from "../certificates/enroll.ts";
 import { type Addresses, type AddressRequest, chooseAddresses, withDefaultPort } from "../host/address.ts";
 import { explainPortConflict } from "../host/port-conflict.ts";
 import { Member } from "../member/member.ts";
@@ -50,6 +50,7 @@ import { keepLeftState, removeExpiredLeftStates } from "../state/left-state.ts";
 import { getMemoryDirectory } from "../state/memory-directory.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
 import { chooseManagerAddress } from "./choose-remote.ts";
+import { confirmJoin } from "./confirm-join.ts";
 import { createLockedLeaveError, createManagerLeaveError, rejectLeaveWithData } from "./leave.ts";
 import { reconnect } from "./reconnect.ts";
 import { type NodeOptions, startMember, toAddressFields } from "./start-member.ts";
@@ -231,11 +232,18 @@ export class SwarmNode implements NodeBackend {
   async join(request: JoinRequest, signal: AbortSignal): Promise<void> {
     await this.#resumed.promise;
     this.#requireNotInSwarm();
-    await this.#changeMembership(signal, async (abortSignal) => {
+    let needsConfirmation = false;
+    const member = await this.#changeMembership(signal, async (abortSignal) => {
       const remote = await chooseManagerAddress(request.remoteAddresses.map(withDefaultPort), abortSignal);
       const addresses = await this.#chooseAddresses(request, { peer: remote });
-      return await this.#joinSwarm(request, { remote, addresses, abortSignal });
+      const { token, availability, noVote } = request;
+      const description = await this.#options.describe();
+      const enrollment = { remote, token, availability, noVote, dataPathAddress: addresses.dataPath, description };
+      const { awaitsEncryption, ...issued } = await enroll({ ...enrollment, signal: abortSignal });
+      needsConfirmation = awaitsEncryption;
+      return await this.#joinSwarm(issued, { remote, addresses, abortSignal });
     });
+    if (needsConfirmation) await confirmJoin(member, this.#options.clock, signal);
   }
 
   async restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult> {
@@ -484,22 +492,10 @@ export class SwarmNode implements NodeBackend {
   }
 
   async #joinSwarm(
-    request: JoinRequest,
+    issued: IssuedIdentity,
     at: { readonly remote: string; readonly addresses: Addresses; readonly abortSignal: AbortSignal },
   ): Promise<Member> {
     const { remote, addresses, abortSignal } = at;
-    const description = await this.#options.describe();
-    const { token, availability, noVote } = request;
-    const dataPathAddress = addresses.dataPath;
-    const issued = await enroll({
-      remote,
-      token,
-      availability,
-      noVote,
-      dataPathAddress,
-      description,
-      signal: abortSignal,
-    });
     const managers = issued.managers.length > 0 ? issued.managers : [remote];
     const raft = issued.role === "manager" ? { raft: newRaftIdentity() } : {};
     const identity: Identity = { ...issued, ...toAddressFields(addresses), managers, ...raft };

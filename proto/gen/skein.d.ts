@@ -470,6 +470,9 @@ export namespace skein {
             /** IssueResponse managers. */
             managers: skein.v1.ManagerAddress.$Properties[];
 
+            /** IssueResponse awaitsEncryption. */
+            awaitsEncryption: boolean;
+
             /**
              * Creates a new IssueResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -527,12 +530,153 @@ export namespace skein {
                 /** IssueResponse managers */
                 managers?: (skein.v1.ManagerAddress.$Properties[]|null);
 
+                /** IssueResponse awaitsEncryption */
+                awaitsEncryption?: (boolean|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of an IssueResponse. */
             type $Shape = skein.v1.IssueResponse.$Properties;
+        }
+
+        /**
+         * Properties of a CheckJoinRequest.
+         * @deprecated Use skein.v1.CheckJoinRequest.$Properties instead.
+         */
+        interface ICheckJoinRequest extends skein.v1.CheckJoinRequest.$Properties {
+        }
+
+        /** Represents a CheckJoinRequest. */
+        class CheckJoinRequest {
+
+            /**
+             * Constructs a new CheckJoinRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.CheckJoinRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new CheckJoinRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CheckJoinRequest instance
+             */
+            static create(properties: skein.v1.CheckJoinRequest.$Shape): skein.v1.CheckJoinRequest & skein.v1.CheckJoinRequest.$Shape;
+            static create(properties?: skein.v1.CheckJoinRequest.$Properties): skein.v1.CheckJoinRequest;
+
+            /**
+             * Encodes the specified CheckJoinRequest message. Does not implicitly {@link skein.v1.CheckJoinRequest.verify|verify} messages.
+             * @param message CheckJoinRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.CheckJoinRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CheckJoinRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.CheckJoinRequest & skein.v1.CheckJoinRequest.$Shape} CheckJoinRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.CheckJoinRequest & skein.v1.CheckJoinRequest.$Shape;
+
+            /**
+             * Gets the type url for CheckJoinRequest
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace CheckJoinRequest {
+
+            /** Properties of a CheckJoinRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CheckJoinRequest. */
+            type $Shape = skein.v1.CheckJoinRequest.$Properties;
+        }
+
+        /**
+         * Properties of a CheckJoinResponse.
+         * @deprecated Use skein.v1.CheckJoinResponse.$Properties instead.
+         */
+        interface ICheckJoinResponse extends skein.v1.CheckJoinResponse.$Properties {
+        }
+
+        /** Represents a CheckJoinResponse. */
+        class CheckJoinResponse {
+
+            /**
+             * Constructs a new CheckJoinResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.CheckJoinResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** CheckJoinResponse waitingFor. */
+            waitingFor: string[];
+
+            /**
+             * Creates a new CheckJoinResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CheckJoinResponse instance
+             */
+            static create(properties: skein.v1.CheckJoinResponse.$Shape): skein.v1.CheckJoinResponse & skein.v1.CheckJoinResponse.$Shape;
+            static create(properties?: skein.v1.CheckJoinResponse.$Properties): skein.v1.CheckJoinResponse;
+
+            /**
+             * Encodes the specified CheckJoinResponse message. Does not implicitly {@link skein.v1.CheckJoinResponse.verify|verify} messages.
+             * @param message CheckJoinResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.CheckJoinResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CheckJoinResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.CheckJoinResponse & skein.v1.CheckJoinResponse.$Shape} CheckJoinResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.CheckJoinResponse & skein.v1.CheckJoinResponse.$Shape;
+
+            /**
+             * Gets the type url for CheckJoinResponse
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace CheckJoinResponse {
+
+            /** Properties of a CheckJoinResponse. */
+            interface $Properties {
+
+                /** CheckJoinResponse waitingFor */
+                waitingFor?: (string[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CheckJoinResponse. */
+            type $Shape = skein.v1.CheckJoinResponse.$Properties;
         }
 
         /**
@@ -2778,6 +2922,9 @@ export namespace skein {
             /** ManagerMessage managers. */
             managers?: (skein.v1.ManagerList.$Properties|null);
 
+            /** ManagerMessage tunnelRequest. */
+            tunnelRequest?: (skein.v1.TunnelPart.$Properties|null);
+
             /** ManagerMessage question. */
             question?: (skein.v1.Question.$Properties|null);
 
@@ -2785,7 +2932,7 @@ export namespace skein {
             fragment?: (skein.v1.Fragment.$Properties|null);
 
             /** ManagerMessage kind. */
-            kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"question"|"fragment");
+            kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment");
 
             /**
              * Creates a new ManagerMessage instance using the specified properties.
@@ -2847,6 +2994,9 @@ export namespace skein {
                 /** ManagerMessage managers */
                 managers?: (skein.v1.ManagerList.$Properties|null);
 
+                /** ManagerMessage tunnelRequest */
+                tunnelRequest?: (skein.v1.TunnelPart.$Properties|null);
+
                 /** ManagerMessage question */
                 question?: (skein.v1.Question.$Properties|null);
 
@@ -2854,7 +3004,7 @@ export namespace skein {
                 fragment?: (skein.v1.Fragment.$Properties|null);
 
                 /** ManagerMessage kind */
-                kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"question"|"fragment");
+                kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2869,11 +3019,12 @@ export namespace skein {
               logRequest?: skein.v1.LogRequest.$Shape|null;
               logCancel?: skein.v1.LogCancel.$Shape|null;
               managers?: skein.v1.ManagerList.$Shape|null;
+              tunnelRequest?: skein.v1.TunnelPart.$Shape|null;
               question?: skein.v1.Question.$Shape|null;
               fragment?: skein.v1.Fragment.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; question?: null; fragment?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; question?: null; fragment?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question: skein.v1.Question.$Shape; fragment?: null }|{ kind?: "fragment"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment: skein.v1.Fragment.$Shape })
+              ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelPart.$Shape; question?: null; fragment?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question: skein.v1.Question.$Shape; fragment?: null }|{ kind?: "fragment"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment: skein.v1.Fragment.$Shape })
             );
         }
 
@@ -4491,6 +4642,84 @@ export namespace skein {
             type $Shape = skein.v1.CacheImageResponse.$Properties;
         }
 
+        /**
+         * Properties of a TunnelPart.
+         * @deprecated Use skein.v1.TunnelPart.$Properties instead.
+         */
+        interface ITunnelPart extends skein.v1.TunnelPart.$Properties {
+        }
+
+        /** Represents a TunnelPart. */
+        class TunnelPart {
+
+            /**
+             * Constructs a new TunnelPart.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.TunnelPart.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TunnelPart id. */
+            id: string;
+
+            /** TunnelPart error. */
+            error: string;
+
+            /**
+             * Creates a new TunnelPart instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TunnelPart instance
+             */
+            static create(properties: skein.v1.TunnelPart.$Shape): skein.v1.TunnelPart & skein.v1.TunnelPart.$Shape;
+            static create(properties?: skein.v1.TunnelPart.$Properties): skein.v1.TunnelPart;
+
+            /**
+             * Encodes the specified TunnelPart message. Does not implicitly {@link skein.v1.TunnelPart.verify|verify} messages.
+             * @param message TunnelPart message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.TunnelPart.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TunnelPart message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.TunnelPart & skein.v1.TunnelPart.$Shape} TunnelPart
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.TunnelPart & skein.v1.TunnelPart.$Shape;
+
+            /**
+             * Gets the type url for TunnelPart
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace TunnelPart {
+
+            /** Properties of a TunnelPart. */
+            interface $Properties {
+
+                /** TunnelPart id */
+                id?: (string|null);
+
+                /** TunnelPart error */
+                error?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TunnelPart. */
+            type $Shape = skein.v1.TunnelPart.$Properties;
+        }
+
         /** Represents an Authority */
         class Authority extends $protobuf.rpc.Service {
 
@@ -4610,6 +4839,9 @@ export namespace skein {
             /** Calls Ping. */
             ping: skein.v1.Managers.Ping;
 
+            /** Calls CheckJoin. */
+            checkJoin: skein.v1.Managers.CheckJoin;
+
             /** Calls CompareGenerations. */
             compareGenerations: skein.v1.Managers.CompareGenerations;
 
@@ -4621,6 +4853,9 @@ export namespace skein {
 
             /** Calls ReadPoints. */
             readPoints: skein.v1.Managers.ReadPoints;
+
+            /** Calls Tunnel. */
+            tunnel: skein.v1.Managers.Tunnel;
         }
 
         namespace Managers {
@@ -4678,6 +4913,25 @@ export namespace skein {
               readonly path: "/skein.v1.Managers/Ping";
               readonly requestType: "PingRequest";
               readonly responseType: "PingResponse";
+              readonly requestStream: undefined;
+              readonly responseStream: undefined;
+            };
+
+            /**
+             * Callback as used by {@link skein.v1.Managers#checkJoin}.
+             * @param error Error, if any
+             * @param [response] CheckJoinResponse
+             */
+            type CheckJoinCallback = (error: (Error|null), response?: skein.v1.CheckJoinResponse) => void;
+
+            /** Calls CheckJoin. */
+            type CheckJoin = {
+              (request: skein.v1.ICheckJoinRequest, callback: skein.v1.Managers.CheckJoinCallback): void;
+              (request: skein.v1.ICheckJoinRequest): Promise<skein.v1.CheckJoinResponse>;
+              readonly name: "CheckJoin";
+              readonly path: "/skein.v1.Managers/CheckJoin";
+              readonly requestType: "CheckJoinRequest";
+              readonly responseType: "CheckJoinResponse";
               readonly requestStream: undefined;
               readonly responseStream: undefined;
             };
@@ -4754,6 +5008,25 @@ export namespace skein {
               readonly path: "/skein.v1.Managers/ReadPoints";
               readonly requestType: "ReadPointRequest";
               readonly responseType: "ReadPointResponse";
+              readonly requestStream: true;
+              readonly responseStream: true;
+            };
+
+            /**
+             * Callback as used by {@link skein.v1.Managers#tunnel}.
+             * @param error Error, if any
+             * @param [response] TunnelPart
+             */
+            type TunnelCallback = (error: (Error|null), response?: skein.v1.TunnelPart) => void;
+
+            /** Calls Tunnel. */
+            type Tunnel = {
+              (request: skein.v1.ITunnelPart, callback: skein.v1.Managers.TunnelCallback): void;
+              (request: skein.v1.ITunnelPart): Promise<skein.v1.TunnelPart>;
+              readonly name: "Tunnel";
+              readonly path: "/skein.v1.Managers/Tunnel";
+              readonly requestType: "TunnelPart";
+              readonly responseType: "TunnelPart";
               readonly requestStream: true;
               readonly responseStream: true;
             };

@@ -1086,6 +1086,7 @@ export const skein = $root.skein = (() => {
              * @property {string|null} [certificate] IssueResponse certificate
              * @property {string|null} [rootCertificate] IssueResponse rootCertificate
              * @property {Array.<skein.v1.ManagerAddress.$Properties>|null} [managers] IssueResponse managers
+             * @property {boolean|null} [awaitsEncryption] IssueResponse awaitsEncryption
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -1167,6 +1168,14 @@ export const skein = $root.skein = (() => {
             IssueResponse.prototype.managers = $util.emptyArray;
 
             /**
+             * IssueResponse awaitsEncryption.
+             * @member {boolean} awaitsEncryption
+             * @memberof skein.v1.IssueResponse
+             * @instance
+             */
+            IssueResponse.prototype.awaitsEncryption = false;
+
+            /**
              * Creates a new IssueResponse instance using the specified properties.
              * @function create
              * @memberof skein.v1.IssueResponse
@@ -1211,6 +1220,8 @@ export const skein = $root.skein = (() => {
                 if (message.managers != null && message.managers.length)
                     for (let i = 0; i < message.managers.length; ++i)
                         $root.skein.v1.ManagerAddress.encode(message.managers[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.awaitsEncryption != null && $Object.hasOwnProperty.call(message, "awaitsEncryption") && message.awaitsEncryption !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.awaitsEncryption);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1308,6 +1319,15 @@ export const skein = $root.skein = (() => {
                             message.managers.push($root.skein.v1.ManagerAddress.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.awaitsEncryption = value;
+                            else
+                                delete message.awaitsEncryption;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -1340,6 +1360,316 @@ export const skein = $root.skein = (() => {
             };
 
             return IssueResponse;
+        })();
+
+        v1.CheckJoinRequest = (function() {
+
+            /**
+             * Properties of a CheckJoinRequest.
+             * @typedef {Object} skein.v1.CheckJoinRequest.$Properties
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a CheckJoinRequest.
+             * @memberof skein.v1
+             * @interface ICheckJoinRequest
+             * @augments skein.v1.CheckJoinRequest.$Properties
+             * @deprecated Use skein.v1.CheckJoinRequest.$Properties instead.
+             */
+
+            /**
+             * Shape of a CheckJoinRequest.
+             * @typedef {skein.v1.CheckJoinRequest.$Properties} skein.v1.CheckJoinRequest.$Shape
+             */
+
+            /**
+             * Constructs a new CheckJoinRequest.
+             * @memberof skein.v1
+             * @classdesc Represents a CheckJoinRequest.
+             * @constructor
+             * @param {skein.v1.CheckJoinRequest.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const CheckJoinRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * Creates a new CheckJoinRequest instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.CheckJoinRequest
+             * @static
+             * @param {skein.v1.CheckJoinRequest.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.CheckJoinRequest} CheckJoinRequest instance
+             * @type {{
+             *   (properties: skein.v1.CheckJoinRequest.$Shape): skein.v1.CheckJoinRequest & skein.v1.CheckJoinRequest.$Shape;
+             *   (properties?: skein.v1.CheckJoinRequest.$Properties): skein.v1.CheckJoinRequest;
+             * }}
+             */
+            CheckJoinRequest.create = function(properties) {
+                return new CheckJoinRequest(properties);
+            };
+
+            /**
+             * Encodes the specified CheckJoinRequest message. Does not implicitly {@link skein.v1.CheckJoinRequest.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.CheckJoinRequest
+             * @static
+             * @param {skein.v1.CheckJoinRequest.$Properties} message CheckJoinRequest message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            CheckJoinRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a CheckJoinRequest message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.CheckJoinRequest
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.CheckJoinRequest & skein.v1.CheckJoinRequest.$Shape} CheckJoinRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            CheckJoinRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.CheckJoinRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    reader.skipType(tag & 7, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for CheckJoinRequest
+             * @function getTypeUrl
+             * @memberof skein.v1.CheckJoinRequest
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            CheckJoinRequest.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.CheckJoinRequest";
+            };
+
+            return CheckJoinRequest;
+        })();
+
+        v1.CheckJoinResponse = (function() {
+
+            /**
+             * Properties of a CheckJoinResponse.
+             * @typedef {Object} skein.v1.CheckJoinResponse.$Properties
+             * @property {Array.<string>|null} [waitingFor] CheckJoinResponse waitingFor
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a CheckJoinResponse.
+             * @memberof skein.v1
+             * @interface ICheckJoinResponse
+             * @augments skein.v1.CheckJoinResponse.$Properties
+             * @deprecated Use skein.v1.CheckJoinResponse.$Properties instead.
+             */
+
+            /**
+             * Shape of a CheckJoinResponse.
+             * @typedef {skein.v1.CheckJoinResponse.$Properties} skein.v1.CheckJoinResponse.$Shape
+             */
+
+            /**
+             * Constructs a new CheckJoinResponse.
+             * @memberof skein.v1
+             * @classdesc Represents a CheckJoinResponse.
+             * @constructor
+             * @param {skein.v1.CheckJoinResponse.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const CheckJoinResponse = function (properties) {
+                this.waitingFor = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * CheckJoinResponse waitingFor.
+             * @member {Array.<string>} waitingFor
+             * @memberof skein.v1.CheckJoinResponse
+             * @instance
+             */
+            CheckJoinResponse.prototype.waitingFor = $util.emptyArray;
+
+            /**
+             * Creates a new CheckJoinResponse instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.CheckJoinResponse
+             * @static
+             * @param {skein.v1.CheckJoinResponse.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.CheckJoinResponse} CheckJoinResponse instance
+             * @type {{
+             *   (properties: skein.v1.CheckJoinResponse.$Shape): skein.v1.CheckJoinResponse & skein.v1.CheckJoinResponse.$Shape;
+             *   (properties?: skein.v1.CheckJoinResponse.$Properties): skein.v1.CheckJoinResponse;
+             * }}
+             */
+            CheckJoinResponse.create = function(properties) {
+                return new CheckJoinResponse(properties);
+            };
+
+            /**
+             * Encodes the specified CheckJoinResponse message. Does not implicitly {@link skein.v1.CheckJoinResponse.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.CheckJoinResponse
+             * @static
+             * @param {skein.v1.CheckJoinResponse.$Properties} message CheckJoinResponse message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            CheckJoinResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.waitingFor != null && message.waitingFor.length)
+                    for (let i = 0; i < message.waitingFor.length; ++i)
+                        writer.uint32(/* id 1, wireType 2 =*/10).string(message.waitingFor[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a CheckJoinResponse message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.CheckJoinResponse
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.CheckJoinResponse & skein.v1.CheckJoinResponse.$Shape} CheckJoinResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            CheckJoinResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.CheckJoinResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.waitingFor && message.waitingFor.length))
+                                message.waitingFor = [];
+                            message.waitingFor.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for CheckJoinResponse
+             * @function getTypeUrl
+             * @memberof skein.v1.CheckJoinResponse
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            CheckJoinResponse.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.CheckJoinResponse";
+            };
+
+            return CheckJoinResponse;
         })();
 
         v1.ManagerAddress = (function() {
@@ -6640,9 +6970,10 @@ export const skein = $root.skein = (() => {
              * @property {skein.v1.LogRequest.$Properties|null} [logRequest] ManagerMessage logRequest
              * @property {skein.v1.LogCancel.$Properties|null} [logCancel] ManagerMessage logCancel
              * @property {skein.v1.ManagerList.$Properties|null} [managers] ManagerMessage managers
+             * @property {skein.v1.TunnelPart.$Properties|null} [tunnelRequest] ManagerMessage tunnelRequest
              * @property {skein.v1.Question.$Properties|null} [question] ManagerMessage question
              * @property {skein.v1.Fragment.$Properties|null} [fragment] ManagerMessage fragment
-             * @property {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"question"|"fragment"} [kind] ManagerMessage kind
+             * @property {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment"} [kind] ManagerMessage kind
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -6664,11 +6995,12 @@ export const skein = $root.skein = (() => {
              *   logRequest?: skein.v1.LogRequest.$Shape|null;
              *   logCancel?: skein.v1.LogCancel.$Shape|null;
              *   managers?: skein.v1.ManagerList.$Shape|null;
+             *   tunnelRequest?: skein.v1.TunnelPart.$Shape|null;
              *   question?: skein.v1.Question.$Shape|null;
              *   fragment?: skein.v1.Fragment.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; question?: null; fragment?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; question?: null; fragment?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; question?: null; fragment?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question: skein.v1.Question.$Shape; fragment?: null }|{ kind?: "fragment"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; question?: null; fragment: skein.v1.Fragment.$Shape })
+             *   ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelPart.$Shape; question?: null; fragment?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question: skein.v1.Question.$Shape; fragment?: null }|{ kind?: "fragment"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment: skein.v1.Fragment.$Shape })
              * )} skein.v1.ManagerMessage.$Shape
              */
 
@@ -6744,6 +7076,14 @@ export const skein = $root.skein = (() => {
             ManagerMessage.prototype.managers = null;
 
             /**
+             * ManagerMessage tunnelRequest.
+             * @member {skein.v1.TunnelPart.$Properties|null|undefined} tunnelRequest
+             * @memberof skein.v1.ManagerMessage
+             * @instance
+             */
+            ManagerMessage.prototype.tunnelRequest = null;
+
+            /**
              * ManagerMessage question.
              * @member {skein.v1.Question.$Properties|null|undefined} question
              * @memberof skein.v1.ManagerMessage
@@ -6764,12 +7104,12 @@ export const skein = $root.skein = (() => {
 
             /**
              * ManagerMessage kind.
-             * @member {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"question"|"fragment"|undefined} kind
+             * @member {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment"|undefined} kind
              * @memberof skein.v1.ManagerMessage
              * @instance
              */
             $Object.defineProperty(ManagerMessage.prototype, "kind", {
-                get: $util.oneOfGetter($oneOfFields = ["welcome", "heartbeat", "assignments", "reportsTaken", "logRequest", "logCancel", "managers", "question", "fragment"]),
+                get: $util.oneOfGetter($oneOfFields = ["welcome", "heartbeat", "assignments", "reportsTaken", "logRequest", "logCancel", "managers", "tunnelRequest", "question", "fragment"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -6819,6 +7159,8 @@ export const skein = $root.skein = (() => {
                     $root.skein.v1.LogCancel.encode(message.logCancel, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.managers != null && $Object.hasOwnProperty.call(message, "managers"))
                     $root.skein.v1.ManagerList.encode(message.managers, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.tunnelRequest != null && $Object.hasOwnProperty.call(message, "tunnelRequest"))
+                    $root.skein.v1.TunnelPart.encode(message.tunnelRequest, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
                 if (message.question != null && $Object.hasOwnProperty.call(message, "question"))
                     $root.skein.v1.Question.encode(message.question, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
                 if (message.fragment != null && $Object.hasOwnProperty.call(message, "fragment"))
@@ -6914,6 +7256,13 @@ export const skein = $root.skein = (() => {
                                 break;
                             message.managers = $root.skein.v1.ManagerList.decode(reader, reader.size(), $undefined, _depth + 1, message.managers);
                             message.kind = "managers";
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            message.tunnelRequest = $root.skein.v1.TunnelPart.decode(reader, reader.size(), $undefined, _depth + 1, message.tunnelRequest);
+                            message.kind = "tunnelRequest";
                             continue;
                         }
                     case 9: {
@@ -10860,6 +11209,192 @@ export const skein = $root.skein = (() => {
             return CacheImageResponse;
         })();
 
+        v1.TunnelPart = (function() {
+
+            /**
+             * Properties of a TunnelPart.
+             * @typedef {Object} skein.v1.TunnelPart.$Properties
+             * @property {string|null} [id] TunnelPart id
+             * @property {string|null} [error] TunnelPart error
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a TunnelPart.
+             * @memberof skein.v1
+             * @interface ITunnelPart
+             * @augments skein.v1.TunnelPart.$Properties
+             * @deprecated Use skein.v1.TunnelPart.$Properties instead.
+             */
+
+            /**
+             * Shape of a TunnelPart.
+             * @typedef {skein.v1.TunnelPart.$Properties} skein.v1.TunnelPart.$Shape
+             */
+
+            /**
+             * Constructs a new TunnelPart.
+             * @memberof skein.v1
+             * @classdesc Represents a TunnelPart.
+             * @constructor
+             * @param {skein.v1.TunnelPart.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const TunnelPart = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * TunnelPart id.
+             * @member {string} id
+             * @memberof skein.v1.TunnelPart
+             * @instance
+             */
+            TunnelPart.prototype.id = "";
+
+            /**
+             * TunnelPart error.
+             * @member {string} error
+             * @memberof skein.v1.TunnelPart
+             * @instance
+             */
+            TunnelPart.prototype.error = "";
+
+            /**
+             * Creates a new TunnelPart instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.TunnelPart
+             * @static
+             * @param {skein.v1.TunnelPart.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.TunnelPart} TunnelPart instance
+             * @type {{
+             *   (properties: skein.v1.TunnelPart.$Shape): skein.v1.TunnelPart & skein.v1.TunnelPart.$Shape;
+             *   (properties?: skein.v1.TunnelPart.$Properties): skein.v1.TunnelPart;
+             * }}
+             */
+            TunnelPart.create = function(properties) {
+                return new TunnelPart(properties);
+            };
+
+            /**
+             * Encodes the specified TunnelPart message. Does not implicitly {@link skein.v1.TunnelPart.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.TunnelPart
+             * @static
+             * @param {skein.v1.TunnelPart.$Properties} message TunnelPart message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            TunnelPart.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.id);
+                if (message.error != null && $Object.hasOwnProperty.call(message, "error") && message.error !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.error);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a TunnelPart message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.TunnelPart
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.TunnelPart & skein.v1.TunnelPart.$Shape} TunnelPart
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            TunnelPart.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.TunnelPart();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.id = value;
+                            else
+                                delete message.id;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.error = value;
+                            else
+                                delete message.error;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for TunnelPart
+             * @function getTypeUrl
+             * @memberof skein.v1.TunnelPart
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            TunnelPart.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.TunnelPart";
+            };
+
+            return TunnelPart;
+        })();
+
         v1.Authority = (function() {
 
             /**
@@ -11174,6 +11709,47 @@ export const skein = $root.skein = (() => {
             });
 
             /**
+             * Callback as used by {@link skein.v1.Managers#checkJoin}.
+             * @memberof skein.v1.Managers
+             * @typedef CheckJoinCallback
+             * @type {function}
+             * @param {Error|null} error Error, if any
+             * @param {skein.v1.CheckJoinResponse} [response] CheckJoinResponse
+             */
+
+            /**
+             * Calls CheckJoin.
+             * @memberof skein.v1.Managers
+             * @typedef CheckJoin
+             * @type {{
+             *   (request: skein.v1.ICheckJoinRequest, callback: skein.v1.Managers.CheckJoinCallback): void;
+             *   (request: skein.v1.ICheckJoinRequest): Promise<skein.v1.CheckJoinResponse>;
+             *   readonly name: "CheckJoin";
+             *   readonly path: "/skein.v1.Managers/CheckJoin";
+             *   readonly requestType: "CheckJoinRequest";
+             *   readonly responseType: "CheckJoinResponse";
+             *   readonly requestStream: undefined;
+             *   readonly responseStream: undefined;
+             * }}
+             */
+
+            /**
+             * Calls CheckJoin.
+             * @name skein.v1.Managers#checkJoin
+             * @type {skein.v1.Managers.CheckJoin}
+             */
+            $Object.defineProperties(Managers.prototype.checkJoin = function(request, callback) {
+                return $protobuf.rpc.Service.prototype.rpcCall.call(this, Managers.prototype.checkJoin, $root.skein.v1.CheckJoinRequest, $root.skein.v1.CheckJoinResponse, request, callback);
+            }, {
+                name: { value: "CheckJoin" },
+                path: { value: "/skein.v1.Managers/CheckJoin" },
+                requestType: { value: "CheckJoinRequest" },
+                responseType: { value: "CheckJoinResponse" },
+                requestStream: { value: $undefined },
+                responseStream: { value: $undefined }
+            });
+
+            /**
              * Callback as used by {@link skein.v1.Managers#compareGenerations}.
              * @memberof skein.v1.Managers
              * @typedef CompareGenerationsCallback
@@ -11333,6 +11909,47 @@ export const skein = $root.skein = (() => {
                 path: { value: "/skein.v1.Managers/ReadPoints" },
                 requestType: { value: "ReadPointRequest" },
                 responseType: { value: "ReadPointResponse" },
+                requestStream: { value: true },
+                responseStream: { value: true }
+            });
+
+            /**
+             * Callback as used by {@link skein.v1.Managers#tunnel}.
+             * @memberof skein.v1.Managers
+             * @typedef TunnelCallback
+             * @type {function}
+             * @param {Error|null} error Error, if any
+             * @param {skein.v1.TunnelPart} [response] TunnelPart
+             */
+
+            /**
+             * Calls Tunnel.
+             * @memberof skein.v1.Managers
+             * @typedef Tunnel
+             * @type {{
+             *   (request: skein.v1.ITunnelPart, callback: skein.v1.Managers.TunnelCallback): void;
+             *   (request: skein.v1.ITunnelPart): Promise<skein.v1.TunnelPart>;
+             *   readonly name: "Tunnel";
+             *   readonly path: "/skein.v1.Managers/Tunnel";
+             *   readonly requestType: "TunnelPart";
+             *   readonly responseType: "TunnelPart";
+             *   readonly requestStream: true;
+             *   readonly responseStream: true;
+             * }}
+             */
+
+            /**
+             * Calls Tunnel.
+             * @name skein.v1.Managers#tunnel
+             * @type {skein.v1.Managers.Tunnel}
+             */
+            $Object.defineProperties(Managers.prototype.tunnel = function(request, callback) {
+                return $protobuf.rpc.Service.prototype.rpcCall.call(this, Managers.prototype.tunnel, $root.skein.v1.TunnelPart, $root.skein.v1.TunnelPart, request, callback);
+            }, {
+                name: { value: "Tunnel" },
+                path: { value: "/skein.v1.Managers/Tunnel" },
+                requestType: { value: "TunnelPart" },
+                responseType: { value: "TunnelPart" },
                 requestStream: { value: true },
                 responseStream: { value: true }
             });

@@ -7,7 +7,7 @@ import { type EncryptionPhase, getVni, type NodeEncryption } from "../../../mode
 import { getEncryptionStatus } from "../../../model/network/encryption-progress.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { versionLabel } from "../../../model/node/node.ts";
-import { getUnreachableReason } from "../../../model/node/reachability.ts";
+import { getUnreachableReason, type MeshReachability } from "../../../model/node/reachability.ts";
 import { parseDescription } from "../../../model/parse/node-message.ts";
 import { isAssigned, isDesiredAlive } from "../../../model/task/task.ts";
 import { token } from "../../../overlay-net/nft/script.ts";
@@ -25,6 +25,7 @@ const getKey = (byte: number): string => Buffer.alloc(32, byte).toString("base64
 
 class Swarm extends TestLeader {
   readonly olderNodes = new Set<string>();
+  readonly reach = new Map<string, MeshReachability>();
 
   /** Makes the nodes report that they have applied the phase. Returns the cluster's phase after that. */
   confirm(phase: EncryptionPhase, ...names: string[]): EncryptionPhase | undefined {
@@ -46,8 +47,10 @@ class Swarm extends TestLeader {
     // The nodes p1, p2 and so on have public addresses.
     const join = name.startsWith("p") ? { ...command, dataPathAddress: `203.0.113.${name.slice(1)}` } : command;
     const engineLabels = this.olderNodes.has(name) ? { [versionLabel]: "0.4.0" } : {};
+    const meshReach = this.reach.get(name);
     const description = {
       ...assertPresent(join.description, "a description"),
+      ...(meshReach && { meshReach }),
       engineLabels,
       ...(encryption && { encryption }),
     };
@@ -156,6 +159,46 @@ test("encrypts from the first packet when the second node joins over a public ad
   expect(harness.encryption).toMatchObject({ phase: "on", covers: "mesh" });
   harness.mustRun({ kind: "removeNode", id: asId("p1"), force: true });
   expect(harness.encryption?.phase).toBe("on");
+});
+
+test.each([
+  ["the second node of a cluster", swarm],
+  ["a node of an encrypted cluster", () => swarm().node("p2", capableNode)],
+])("gives %s no networked tasks until it has reached a manager through WireGuard", (_, create) => {
+  const harness = create();
+  harness.network("plain", {});
+  harness.service("global", "network=plain");
+  const report = (reach: MeshReachability) => {
+    harness.reach.set("p1", reach);
+    const tasks = harness.node("p1", capableNode).state.tasksOfNode(asId("p1"));
+    return [tasks.filter(isAssigned).length, ...getEncryptionStatus(harness.state).WaitingFor];
+  };
+  const fix = "node p1 does not reach the managers through WireGuard: open 4790/udp between the nodes";
+  for (const reach of ["probing", "none", "workers"] as const) expect(report(reach)).toEqual([0, fix]);
+  expect(harness.encryption?.phase).toBe("on");
+  expect(report("managers")).toEqual([1]);
+  expect(report("none")).toEqual([1]);
+});
+
+test("probes a new manager only after it has reached the cluster through WireGuard", () => {
+  const harness = swarm().set({ "skein.encrypt": "true" });
+  const { told: assigned } = follow(harness);
+  harness.reach.set("m2", "none");
+  harness.node("m2", capableNode);
+  harness.mustRun({ kind: "setManager", nodeId: asId("m2"), manager: { raftId: 2, address: "" } });
+  expect(assigned("m1", "peer/m2")).not.toHaveProperty("isManager");
+  harness.reach.set("m2", "managers");
+  harness.node("m2", capableNode);
+  expect(assigned("m1", "peer/m2")).toHaveProperty("isManager");
+});
+
+test("stops waiting for a new node when it is removed, or when encryption is turned off", () => {
+  const harness = swarm();
+  for (const name of ["p1", "p2"]) harness.reach.set(name, "none");
+  harness.node("p1", capableNode).node("p2", capableNode);
+  harness.mustRun({ kind: "removeNode", id: asId("p1"), force: true });
+  expect(harness.encryption?.waitingNodes).toEqual(["p2"]);
+  expect(harness.set({ "skein.encrypt": "false" }).encryption?.waitingNodes).toBeUndefined();
 });
 
 test("rejects a public node while any node lacks WireGuard, unless encryption is turned off", () => {

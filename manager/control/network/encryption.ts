@@ -41,7 +41,8 @@ export function updateEncryption(draft: Draft, context: Context): void {
 
 /**
  * Makes sure that a joining node exchanges no plaintext with other nodes over a public address, unless the cluster
- * already does. Throws PRECONDITION if that needs a node to encrypt that cannot.
+ * already does, and gets no traffic through a WireGuard port that is closed. Throws PRECONDITION if that needs a node to
+ * encrypt that cannot.
  */
 export function admitNode(
   draft: Draft,
@@ -54,7 +55,12 @@ export function admitNode(
   const nodes = [...others, node];
   const { phase = "probing" } = cluster.encryption ?? {};
   const active = others.filter(({ id }) => !waitingNodes.includes(id));
-  if (phase === "on" || !shouldEncrypt(cluster, nodes)) return;
+  if (others.length === 0 || !shouldEncrypt(cluster, nodes)) return;
+  const progress = { phase: others.length === 1 ? "on" : phase, waitingNodes: [...waitingNodes, node.id] } as const;
+  if (isClusterEncrypted(cluster)) {
+    storeEncryption(draft, { ...progress, phase }, context);
+    return;
+  }
   if (usePublicAddresses(active) || !usePublicAddresses([...active, node])) return;
   for (const each of nodes) {
     const problem = findMissingSupport(each);
@@ -65,11 +71,7 @@ export function admitNode(
     );
   }
   rejectPublishedPort(draft, getEncryptionPort(cluster));
-  storeEncryption(
-    draft,
-    others.length === 1 ? { phase: "on" } : { phase, waitingNodes: [...waitingNodes, node.id] },
-    context,
-  );
+  storeEncryption(draft, progress, context);
 }
 
 /** Throws PRECONDITION if the node lacks the encryption support that an encrypted routing mesh requires. */

@@ -7,6 +7,7 @@ import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { IssuedCertificate } from "../../../model/cluster/command.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
+import { awaitsEncryption } from "../../../model/network/encryption.ts";
 import type { Availability, Role } from "../../../model/node/node.ts";
 import { getSkeinVersion } from "../../../model/node/version.ts";
 import { parseDataPathAddress, parseDescription } from "../../../model/parse/node-message.ts";
@@ -96,6 +97,7 @@ export async function issueCertificate(
     managers: [...leader.managers].sort(
       (left, right) => Number(right.nodeId === port.self) - Number(left.nodeId === port.self),
     ),
+    awaitsEncryption: awaitsEncryption(leader.view().cluster(), nodeId),
   };
 }
 

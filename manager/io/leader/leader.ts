@@ -499,7 +499,9 @@ export class Leader implements ManagerBackend {
       this.#startServing();
       const nodes = [...store.state.nodes()];
       const expiredIds = this.#unknownMembers.findExpired({ nodes, members }, this.joiningRaftIds, clock.monotonic());
-      const action = getNextMembershipAction({ self, raftId, address, nodes, members, forgotten: expiredIds });
+      const waitingNodes = store.state.cluster()?.encryption?.waitingNodes;
+      const state = { self, raftId, address, nodes, members, waitingNodes };
+      const action = getNextMembershipAction({ ...state, forgotten: expiredIds });
       if (action === undefined) return;
       this.#options.log("changing Raft membership", { ...action });
       await this.#applyMembershipAction(action);

@@ -2,8 +2,10 @@ import type * as grpc from "@grpc/grpc-js";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { isIpAddress } from "../../../base/ip/address.ts";
+import { listAdmissionObstacles } from "../../../model/network/encryption-progress.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { hasOlderVersion } from "../../../model/node/version.ts";
+import { isVoter } from "../../../model/node/voter.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { NotLeaderError } from "../../../proto/grpc-error.ts";
 import { managers } from "../../../proto/rpc.ts";
@@ -12,7 +14,7 @@ import { requireIdentity } from "../../authz/node-rpc.ts";
 import type { Leader } from "../leader/leader.ts";
 import { callOnce, InProgressError } from "../rpc/calls.ts";
 import { toManagerRecord } from "./reconcile.ts";
-import { joinsAsLearner } from "./votes.ts";
+import { getNextVoteAction, joinsAsLearner, type VoteState } from "./votes.ts";
 
 export interface MemberChangePort {
   /** Throws NotLeaderError. */
@@ -78,7 +80,7 @@ export async function addManager(
     if (before !== undefined && before.raftId !== raftId) await raft.removeMember(before.raftId, { signal });
     if (member !== undefined && member.address !== address)
       await raft.updateMember({ id: raftId, address }, { signal });
-    const state = { self: port.self, nodes: [...leader.view().nodes()], members: raft.status().members };
+    const state = getVoteState(port);
     // A member that only changes its address keeps its vote, or its lack of one.
     const learner = member !== undefined && before?.raftId === raftId ? member.learner : joinsAsLearner(row, state);
     const added = { id: raftId, address, learner };
@@ -88,6 +90,25 @@ export async function addManager(
   } finally {
     leader.joiningRaftIds.delete(raftId);
   }
+}
+
+/** Lists why the node's join is incomplete. Throws NOT_FOUND if the node was removed. */
+export function listJoinObstacles(port: MemberChangePort, nodeId: NodeId): readonly string[] {
+  const view = port.leader().view();
+  const node = view.node(nodeId);
+  if (node === undefined) throw new SkeinError("NOT_FOUND", { kind: "node", name: nodeId });
+  const obstacles = listAdmissionObstacles(view, node);
+  if (obstacles.length > 0 || node.manager === undefined) return obstacles;
+  const state = getVoteState(port);
+  const member = state.members.find(({ id }) => id === node.manager?.raftId);
+  const isChanging = getNextVoteAction(state)?.kind === "changeVotes" || member?.learner === isVoter(node);
+  return isChanging ? ["the leader has not updated the votes yet: check the managers with `skein node ls`"] : [];
+}
+
+function getVoteState(port: MemberChangePort): VoteState {
+  const view = port.leader().view();
+  const waitingNodes = view.cluster()?.encryption?.waitingNodes;
+  return { self: port.self, nodes: [...view.nodes()], members: port.raft().status().members, waitingNodes };
 }
 
 /**

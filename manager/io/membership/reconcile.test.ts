@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { Node, Role } from "../../../model/node/node.ts";
 import { getNextMembershipAction, type MembershipState, UnknownMembers, unknownMemberTimeoutMs } from "./reconcile.ts";
+import { joinsAsLearner } from "./votes.ts";
 
 const node = (id: string, wanted: Role, raftId?: number): Node =>
   // The code under test reads only these fields.
@@ -32,6 +33,16 @@ describe("getNextMembershipAction", () => {
     const nodes = [node("n1", "manager", 1), node("n2", "worker", 2)];
     expect(nextAction({ nodes, members: members(1, 2) })).toEqual({ kind: "demote", nodeId: "n2", raftId: 2 });
     expect(nextAction({ nodes, members: members(1) })).toEqual({ kind: "clearRow", nodeId: "n2" });
+  });
+
+  test("gives a manager no vote until its join has succeeded, unless it is the only successor", () => {
+    const learner = { ...node("n2", "manager"), manager: { raftId: 2, address: "", isNonVoter: true } } as const;
+    const pair = members(1, 2).map((member) => ({ ...member, learner: member.id === 2 }));
+    const state = { nodes: [node("n1", "manager", 1), learner], members: pair, waitingNodes: [learner.id] };
+    expect(joinsAsLearner(learner, { ...state, self: asId("n1"), members: members(1) })).toBe(true);
+    expect(nextAction(state)).toBeUndefined();
+    expect(nextAction({ ...state, waitingNodes: [] })?.kind).toBe("changeVotes");
+    expect(nextAction({ ...state, nodes: [node("n1", "worker", 1), learner] })?.kind).toBe("changeVotes");
   });
 
   test("transfers leadership when the leader is demoted", () => {

@@ -39,6 +39,8 @@ export interface MembershipState {
   readonly members: RaftStatus["members"];
   /** The Raft IDs of members that have no node in the cluster state and are no longer joining. */
   readonly forgotten: ReadonlySet<number>;
+  /** See `awaitsEncryption`. */
+  readonly waitingNodes?: readonly NodeId[] | undefined;
 }
 
 /**
@@ -71,7 +73,7 @@ export function getNextMembershipAction(state: MembershipState): MembershipActio
       return { kind: "recordVote", nodeId: id, manager: toManagerRecord({ ...member, address: manager.address }) };
   }
   // Votes come before demotions, because the only voter can leave only after another manager has a vote.
-  const voteAction = getNextVoteAction({ self, nodes, members });
+  const voteAction = getNextVoteAction({ self, nodes, members, waitingNodes: state.waitingNodes });
   if (voteAction !== undefined) return voteAction;
   for (const { id, spec, manager } of managers) {
     if (manager === undefined || spec.Role === "manager") continue;

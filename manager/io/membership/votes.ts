@@ -12,19 +12,24 @@ export type VoteAction =
   /** The leader must lose its vote, so it transfers leadership first. */
   | { readonly kind: "handOver" };
 
-interface VoteState {
+export interface VoteState {
   readonly self: NodeId;
   readonly nodes: readonly Node[];
   readonly members: RaftStatus["members"];
+  /** The nodes whose join has not succeeded yet. Their users may delete them, so quorum must not depend on them. */
+  readonly waitingNodes?: readonly NodeId[] | undefined;
 }
 
 /** Returns the next step towards the desired voters, or undefined if there is none or if it must wait. */
-export function getNextVoteAction({ self, nodes, members }: VoteState): VoteAction | undefined {
+export function getNextVoteAction({ self, nodes, members, waitingNodes = [] }: VoteState): VoteAction | undefined {
   // A promoted node counts only after it has joined Raft, so that an offline node changes no vote.
-  const managers = nodes.flatMap((node) => {
+  const joined = nodes.flatMap((node) => {
     const member = node.spec.Role === "manager" && members.find(({ id }) => id === node.manager?.raftId);
     return member ? [{ ...node, member }] : [];
   });
+  const admitted = joined.filter(({ id }) => !waitingNodes.includes(id));
+  // After the demotion of all other managers, a waiting manager is the only successor.
+  const managers = admitted.length > 0 ? admitted : joined;
   const nonVoter = findNonVoter(managers, ({ id }) => id === self);
   const candidates = managers.filter((manager) => manager.member.learner && manager !== nonVoter);
   if (candidates.length > 0) {
@@ -43,8 +48,11 @@ export function getNextVoteAction({ self, nodes, members }: VoteState): VoteActi
 }
 
 /** Whether a joining manager stays a learner, until `getNextVoteAction` gives it a vote. */
-export function joinsAsLearner(joining: Node, { self, nodes, members }: VoteState): boolean {
-  const others = nodes.filter(({ id, spec, manager }) => id !== joining.id && spec.Role === "manager" && manager);
+export function joinsAsLearner(joining: Node, { self, nodes, members, waitingNodes = [] }: VoteState): boolean {
+  if (waitingNodes.includes(joining.id)) return true;
+  const others = nodes.filter(
+    ({ id, spec, manager }) => id !== joining.id && !waitingNodes.includes(id) && spec.Role === "manager" && manager,
+  );
   const hasLearner = others.some(({ manager }) => members.some(({ id, learner }) => learner && id === manager?.raftId));
   return hasLearner || findNonVoter([...others, joining], ({ id }) => id === self) === joining;
 }

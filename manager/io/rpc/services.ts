@@ -1,8 +1,10 @@
 import type * as grpc from "@grpc/grpc-js";
 import { assertPresent } from "../../../base/assert.ts";
-import { SkeinError } from "../../../base/error.ts";
+import { precondition, SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
+import { getNodeName } from "../../../model/node/description.ts";
+import { describeOlderManager } from "../../../model/node/version.ts";
 import { parseAttachmentJson } from "../../../model/parse/node-message.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
@@ -18,7 +20,7 @@ import { type ReadIndexCall, serveReadIndexes } from "../forwarding/read-indexes
 import type { Leader } from "../leader/leader.ts";
 import type { Manager } from "../manager.ts";
 import type { GenerationClaim } from "../membership/generation-guard.ts";
-import { addManager, removeManager } from "../membership/join-leave.ts";
+import { addManager, listJoinObstacles, removeManager } from "../membership/join-leave.ts";
 import { unary } from "./calls.ts";
 
 type AttachRequest = ReturnType<typeof dispatcher.attach.requestDeserialize>;
@@ -56,6 +58,9 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
       await removeManager(createMemberChangePort(manager()), request, call, signal);
       return {};
     }),
+    checkJoin: unary(async (_request: object, call) => ({
+      waitingFor: listJoinObstacles(createMemberChangePort(manager()), requireIdentity(call).nodeId),
+    })),
     ping: unary(() => Promise.resolve(buildPingResponse(manager()))),
     compareGenerations: unary((claim: GenerationClaim, call) => {
       const current = manager();
@@ -72,6 +77,10 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
     },
     readPoint: unary((request: ReadPointRequest, _call, signal) => manager().readPoint(request, signal)),
     readPoints: (call: ReadIndexCall) => serveReadIndexes(call, manager),
+    tunnel: (call: grpc.ServerDuplexStream<unknown, unknown>) => {
+      const name = getNodeName(manager().store.state, requireIdentity(call).nodeId);
+      call.emit("error", toServiceError(precondition(describeOlderManager(name))));
+    },
   });
   const publishLog: PublishHandler = (call, reply) => {
     try {

@@ -57,6 +57,8 @@ export interface TestNode {
 type Customize = (name: string, description: NodeDescription) => NodeDescription;
 
 interface ClusterOptions {
+  /** Returns additions to a node's data plane, which otherwise does nothing. */
+  readonly dataPlane?: (name: string) => Partial<typeof noopDataPlane>;
   /** Returns the addresses of a node's host. By default, a host has none that could leave it. */
   readonly hostAddresses?: (name: string) => readonly InterfaceAddress[];
   /** Receives the connections of `skein port-forward`. */
@@ -155,7 +157,7 @@ export class TestCluster {
           socket,
           engine,
           logHistory,
-          dataplane: noopDataPlane,
+          dataplane: { ...noopDataPlane, ...this.#options.dataPlane?.(name) },
           probe: engine.probe,
         }),
         announcedLeaders,

@@ -154,13 +154,15 @@ test("a public node that joins a private cluster forwards no request until WireG
   const curl = `curl -s -m 3 http://${lab.host("w2").address}:8080/ || true`;
   const work = async (): Promise<void> => {
     const token = await on("m1", "swarm join-token -q worker");
-    await on("w2", `swarm join --advertise-addr 203.0.113.3 --token ${token} ${lab.host("m1").address}:2377`);
+    const flags = ["--advertise-addr", "203.0.113.3", "--token", token];
+    const join = skeinTry("w2", "swarm", "join", ...flags, `${lab.host("m1").address}:2377`);
     const status = `curl -s --unix-socket ${lab.endpoint("m1").replace("unix://", "")} http://skein/skein/v1/encryption`;
     await expect.poll(() => onHost("m1", status), polling).toContain("node w2 does not reach");
     expect(await onHost("client", curl)).toBe("");
     await fetchBothWays();
     await onHost("w2", "nft delete table inet closed");
     await expect.poll(() => onHost("client", curl), polling).toContain(secret);
+    await join; // The outcome depends on how long the port was closed. closed-port.long.ts checks it.
   };
   expect(await capturePackets("w2", work)).not.toContain(secret);
 });

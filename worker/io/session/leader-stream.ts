@@ -14,6 +14,7 @@ import { dialManager, parseManagerAddress } from "../../../proto/leader-relay.ts
 import { dispatcher } from "../../../proto/rpc.ts";
 import type { AssignmentPart } from "../../assignment-set.ts";
 import { parseAssignmentPart } from "./assignment-part.ts";
+import { rejectTunnel } from "./reject-tunnel.ts";
 import { handleLeaderRequest } from "./reply.ts";
 
 /** Receives the leader's messages. */
@@ -244,6 +245,7 @@ export class LeaderStream {
     else if (reportsTaken != null) this.#listener.onReportsCommitted(reportsTaken.sequence ?? 0);
     else if (logRequest != null) this.#listener.onLogRequest(logRequest, this.#client);
     else if (logCancel != null) this.#listener.onLogCancel(logCancel.id ?? "");
+    else if (message.tunnelRequest != null) rejectTunnel(message.tunnelRequest.id ?? "", this.#client);
     else if (message.question != null) {
       void handleLeaderRequest(message.question, this.#listener.topics).then((reply) => this.#reply(reply));
     } else if (managers != null) {
