@@ -219,3 +219,7 @@ describe("the Traefik hint", () => {
     expect(hint).toMatch(new RegExp(`${addition}\\n.*maintenance: true`, "s"));
   });
 });
+
+test.each(["noexec", "nosuid", "nodev"])("rejects the restriction %s of a mount, which would be ignored", (option) => {
+  expect(() => load(web(`volumes: ["/srv:/srv:ro,${option}"]`))).toThrow(`Docker cannot apply "${option}"`);
+});

@@ -101,6 +101,8 @@ function parseVolumeModes(modes: string | undefined, location: SourceLocation): 
     else if (mode === "z" || mode === "Z") noteHarmless(location, relabeling);
     else if (["cached", "consistent", "delegated"].includes(mode)) noteHarmless(location, `:${mode}`);
     else if (/^(ro|read[-_]?only)$/i.test(mode)) fail(location, `unknown volume option "${mode}": write "ro"`);
+    else if (["noexec", "nosuid", "nodev"].includes(mode))
+      fail(location, `Docker cannot apply "${mode}" to a volume or a bind mount: remove the option, or use a tmpfs`);
     else if (mode !== "rw") warn(location, `the volume option "${mode}" is ignored`);
   }
   return result;
