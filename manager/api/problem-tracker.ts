@@ -1,13 +1,19 @@
 import type { Instant } from "../../base/clock.ts";
 import type { ServiceId } from "../../base/id.ts";
 import type { Problem } from "../../model/api/live.ts";
-import type { View } from "../../model/cluster/view.ts";
+import type { TableName, View } from "../../model/cluster/view.ts";
+import { getRequestedService } from "../../model/release/hold.ts";
+import type { Service } from "../../model/service/service.ts";
+import { listUsedFiles } from "../../model/service/used-files.ts";
+import { fileKinds } from "../../model/stack/file-versions.ts";
 import { features } from "../features/registry.ts";
 import { findNodeProblems, findServiceProblems, sortBySeverity } from "../problems/problem.ts";
 import type { CommittedChange } from "./backend.ts";
 
 /** All rows are re-evaluated at this interval, because some problems arise from the passage of time alone. */
 const fullScanIntervalMs = 10_000;
+
+const clusterTables: readonly TableName[] = ["node", "stack", "secret", "config"];
 
 /**
  * Tracks cluster problems incrementally for a client that polls after every change. Only the changed rows are
@@ -32,7 +38,9 @@ export class ProblemTracker {
   add({ change, before }: CommittedChange): void {
     if (features.some(({ problemTables }) => problemTables?.includes(change.table)))
       this.#lastFullScanAt = Number.NEGATIVE_INFINITY;
-    if (change.table === "node" || change.table === "stack") this.#hasClusterChanges = true;
+    if (clusterTables.includes(change.table)) this.#hasClusterChanges = true;
+    // An update can complete or undo the rotation of a secret or config.
+    if (change.table === "service" && [change.row, before].some(usesFiles)) this.#hasClusterChanges = true;
     if (change.table === "service") this.#changedServices.add(change.row?.id ?? (change.id as ServiceId)); // The cast is safe because this is a service change.
     const row = change.row ?? before;
     if (row !== undefined && "serviceId" in row) this.#changedServices.add(row.serviceId);
@@ -63,4 +71,11 @@ export class ProblemTracker {
     if (problems.length === 0) this.#serviceProblems.delete(id);
     else this.#serviceProblems.set(id, problems);
   }
+}
+
+function usesFiles(row: CommittedChange["before"]): boolean {
+  const service = row as Service | undefined; // The cast is safe because the caller has checked the table.
+  return (
+    service !== undefined && fileKinds.some((kind) => listUsedFiles(getRequestedService(service).spec, kind).size > 0)
+  );
 }

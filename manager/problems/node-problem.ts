@@ -2,6 +2,7 @@ import type { Problem } from "../../model/api/live.ts";
 import { type ConditionKind, conditionRules, getConditions, type NodeCondition } from "../../model/node/condition.ts";
 import { formatCondition } from "../../model/node/condition-message.ts";
 import { getHostname } from "../../model/node/description.ts";
+import { getExhaustedDirectories } from "../../model/node/full-disk.ts";
 import { isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { findNodesByHostname } from "../../model/node/rejoin.ts";
 import { getDisabledControllers } from "../../model/service/unsupported-limits.ts";
@@ -79,6 +80,8 @@ export function findConditionProblems(node: Node): readonly Problem[] {
       id: `${kind}/${node.id}`,
       level: conditionRules[kind].level,
       about: { kind: "node", id: node.id, name },
+      // A down node's state is "down", whatever has caused that.
+      state: isDownOrLocked(node) ? undefined : conditionRules[kind].label,
       title: title(name, condition),
       cause: formatCondition(node, condition) + (isLocal ? `. On ${name}, run:` : ""),
       since,
@@ -98,6 +101,8 @@ export function findDiskProblems(node: Node): readonly Problem[] {
       id: `disk/${node.id}`,
       level: "error",
       about: { kind: "node", id: node.id, name },
+      // A full disk is a condition, which has its own state.
+      state: getExhaustedDirectories(node).length > 0 ? undefined : "disk nearly full",
       title: `The disk on ${name} is nearly full`,
       cause: `Space or inode usage has reached 90% on the disk that holds ${directories.join(" and ")}. On ${name}, run:`,
       since: node.meta.updatedAt,
@@ -137,6 +142,7 @@ export function findPreviousEntryProblems(node: Node, nodes: readonly Node[]): r
       id: `previous-entry/${id}`,
       level: "warning",
       about: { kind: "node", id, name },
+      state: "down",
       title: `An old entry for node ${name} is still listed`,
       cause: `this entry is down, and another node has the same hostname${labelNote}`,
       since: status.downSince ?? meta.updatedAt,

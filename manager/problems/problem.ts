@@ -22,6 +22,7 @@ import {
 } from "./node-problem.ts";
 import { findQuorumProblems } from "./quorum-problem.ts";
 import { findRecoveryProblems } from "./recovery-problem.ts";
+import { findRotationProblems } from "./rotation-problem.ts";
 import { findTaskProblems } from "./task-problem.ts";
 import { findPausedUpdateProblem, findRollbackProblems } from "./update-problem.ts";
 
@@ -55,6 +56,7 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
     ...findQuorumProblems(nodes, now),
     ...checkVersions(nodes),
     ...findCertificateProblems(view, now),
+    ...findRotationProblems(view),
     ...features.flatMap((feature) => addTopic(feature, feature.findClusterProblems?.(view, now))),
     ...findRecoveryProblems(view, now),
   ];
@@ -72,13 +74,15 @@ function checkNode(node: Node): readonly Problem[] {
   const about = { kind: "node", id: node.id, name } as const;
   const cause = status.message === "" ? "the node is not sending heartbeats" : status.message;
   const since = status.downSince ?? meta.updatedAt;
+  const state = status.message.startsWith("this manager is locked") ? "locked" : status.state;
   const lacksEngine = /^the node cannot run tasks: .*\bengine\b/i.test(status.message);
   return [
     {
       id: `node-down/${node.id}`,
       level: "error",
       about,
-      title: `Node ${name} is ${status.message.startsWith("this manager is locked") ? "locked" : status.state}`,
+      state,
+      title: `Node ${name} is ${state}`,
       cause: lacksEngine ? `${cause}. On ${name}, run:` : cause,
       since,
       command: lacksEngine ? "systemctl restart docker" : `skein node ps ${chooseNodeArgument(node.id, name, [])}`,
@@ -128,6 +132,6 @@ function findWorkloadProblems(view: View, service: Service, now: Instant): reado
     const taskProblems = isJob(service.spec) ? [] : findTaskProblems(view, service, now, reportedSlots);
     return [pausedUpdate, ...taskProblems.filter(({ level }) => level === "error")];
   }
-  if (isJob(service.spec)) return findJobProblems(view, service);
+  if (isJob(service.spec)) return findJobProblems(view, service, now);
   return findTaskProblems(view, service, now, reportedSlots);
 }

@@ -20,9 +20,6 @@ export interface LiveNode {
   readonly availability: Availability;
   readonly state: NodeStatus["state"];
   readonly message: string;
-  readonly isDiskFull?: true;
-  /** The most severe condition comes first. */
-  readonly conditions?: readonly { readonly label: string; readonly level: Problem["level"] }[];
   readonly address: string;
   readonly downSince?: Instant | undefined;
   readonly cpus: number;
@@ -157,6 +154,8 @@ export interface Problem {
 export type ProblemAction =
   | { readonly kind: "rollback" | "promote" | "dismiss" | "edit" | "logs" | "requests" | "explain" }
   | { readonly kind: "activate"; readonly node: string }
+  /** `name` is the newest version of the secret or config. */
+  | { readonly kind: "rotation"; readonly of: "secret" | "config"; readonly name: string }
   | { readonly kind: "revision"; readonly number: number };
 
 export interface LiveManager {

@@ -24,10 +24,8 @@ import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import type { Network } from "../../../model/network/network.ts";
-import { conditionRules, getConditions } from "../../../model/node/condition.ts";
 import { formatStatusMessage } from "../../../model/node/condition-message.ts";
 import { getHostname } from "../../../model/node/description.ts";
-import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import { type Node, versionLabel } from "../../../model/node/node.ts";
 import { getReportedUpdateState, getRequestedService } from "../../../model/release/hold.ts";
 import { getCurrentRevision } from "../../../model/service/revision.ts";
@@ -104,10 +102,6 @@ export type SummaryTable = keyof typeof summaries;
 
 function summarizeNode(node: Node): LiveNode {
   const { id, spec, status, description, manager } = node;
-  const conditions = getConditions(node).map(({ kind }) => ({
-    label: conditionRules[kind].label,
-    level: conditionRules[kind].level,
-  }));
   return {
     id,
     name: getHostname(node),
@@ -117,8 +111,6 @@ function summarizeNode(node: Node): LiveNode {
     availability: spec.Availability,
     state: status.state,
     message: formatStatusMessage(node),
-    ...(getExhaustedDirectories(node).length > 0 && { isDiskFull: true }),
-    ...(conditions.length > 0 && { conditions }),
     address: status.address,
     downSince: status.downSince,
     cpus: (description?.nanoCpus ?? 0) / 1e9,

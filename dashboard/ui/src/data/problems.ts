@@ -29,6 +29,31 @@ export function selectProblems(cluster: Cluster, subject?: ProblemSubject): read
   return problems.filter(({ about }) => ids.has(about.id));
 }
 
+/** Returns the IDs of the services that a rotation to this version of a secret or config has not updated. */
+export function listUnrotatedServices(
+  { problems }: Cluster,
+  kind: "secret" | "config",
+  name: string,
+): readonly string[] {
+  return problems.flatMap(({ about, action }) =>
+    action?.kind === "rotation" && action.of === kind && action.name === name ? about.id : [],
+  );
+}
+
+/** Among problems of the same level, prefers a problem of the object itself to a problem of its backups, for example. */
+export function findWorstProblem({ problems }: Cluster, id: string): Problem | undefined {
+  const own = problems.filter(({ about }) => about.id === id);
+  return own.find(({ level, state }) => level === own[0]?.level && state !== undefined) ?? own[0];
+}
+
+const topicNames = { alerts: "alert", backups: "backup", routes: "route", volumes: "volume" } as const;
+
+/** Returns the text for the badge of the object that has the problem. */
+export function getProblemState({ state, level, topic }: Problem): string {
+  const noun = level === "error" ? "problem" : "warning";
+  return state ?? (topic === undefined ? noun : `${topicNames[topic]} ${noun}`);
+}
+
 export function getProblemTone({ level }: Problem): Tone {
   return level === "error" ? "bad" : "busy";
 }

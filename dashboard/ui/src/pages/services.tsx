@@ -2,12 +2,13 @@ import { Plus, SearchX } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { useUrlFilters } from "../components/filter/use-url-filters.ts";
-import { findWorstProblem, getServiceState } from "../components/service/service-state.ts";
+import { getServiceState } from "../components/service/service-state.ts";
 import { ServiceTable } from "../components/service/service-table.tsx";
 import { EmptyState, PageHeader } from "../components/ui/layout.tsx";
 import { getServiceRows } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { usePermission } from "../data/permission.ts";
+import { findWorstProblem } from "../data/problems.ts";
 
 const states = {
   "": { label: "All states", tones: ["good", "busy", "bad", "off"] },
@@ -26,7 +27,7 @@ export function ServicesPage(): ReactNode {
   const visibleRows = rows.filter(
     (row) =>
       `${row.service.name} ${row.service.image}`.toLowerCase().includes(text.toLowerCase()) &&
-      tones.includes(getServiceState(row, findWorstProblem(cluster, row))[0]),
+      tones.includes(getServiceState(row, findWorstProblem(cluster, row.service.id))[0]),
   );
   const clearButton = (
     <button type="button" onClick={clearFilters}>

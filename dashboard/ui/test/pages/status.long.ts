@@ -5,6 +5,7 @@ import type { Locator } from "playwright-core";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
 import { unhealthyError } from "../../../../base/docker/unhealthy.ts";
+import { asId } from "../../../../base/id.ts";
 import { apply } from "../../../../manager/store/state.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { put } from "../memory-cluster.ts";
@@ -89,6 +90,18 @@ test("names a failed health check, and leads to its output", async () => {
   await user.waitForText("The health check failed");
   await user.open("View logs");
   await user.waitForText("db unreachable");
+});
+
+test("takes a node's badge from its problems, and links it to the node", async () => {
+  planned.play("nodes w3", "describe w1 memory=low", "wait 30000", "kill w3");
+  const node = assertPresent(planned.rows.node(asId("w2")), "w2");
+  const description = { ...assertPresent(node.description, "its description"), fullDisks: ["/var/lib/docker"] };
+  apply(planned.rows, { index: planned.rows.index + 1, nowMs: 0, changes: [put("node", { ...node, description })] });
+  await open("/nodes");
+  const readBadges = (): Promise<string[]> => page.locator("td.node-status").allTextContents();
+  await expect.poll(readBadges, { timeout: 30_000 }).toEqual(["ready", "low memory", "disk nearly full", "down"]);
+  await user.open("disk nearly full");
+  await page.waitForURL("**/nodes/w2");
 });
 
 test("gives the cause for each route without backends", async () => {

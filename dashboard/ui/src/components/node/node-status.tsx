@@ -2,23 +2,19 @@ import { Crown } from "lucide-react";
 import type { ReactNode } from "react";
 import type { LiveNode } from "../../../../../model/api/live.ts";
 import { type Cluster, useClusterSelector } from "../../data/live.ts";
-import { Badge, type Tone } from "../common.tsx";
+import { findWorstProblem, getProblemState } from "../../data/problems.ts";
+import { Badge } from "../common.tsx";
+import { LinkedBadge } from "../problem/problems.tsx";
 import "./node.css";
 
-const tonesByState: Readonly<Record<LiveNode["state"], Tone>> = {
-  ready: "good",
-  down: "bad",
-  disconnected: "bad",
-  unknown: "busy",
-};
-
-export function NodeState({ node }: { readonly node: LiveNode }): ReactNode {
-  if (node.state === "ready" && node.isDiskFull) return <Badge tone="bad">disk full</Badge>;
-  const condition = node.state === "ready" ? node.conditions?.[0] : undefined;
-  if (condition !== undefined)
-    return <Badge tone={condition.level === "error" ? "bad" : "busy"}>{condition.label}</Badge>;
-  if (node.state === "ready" && node.availability !== "active") return <Badge tone="off">{node.availability}</Badge>;
-  return <Badge tone={tonesByState[node.state]}>{node.state}</Badge>;
+/** Only the managers decide that a node is unhealthy. A problem that leaves the node working does not hide a drain. */
+export function NodeState({ node: { id, state, availability } }: { readonly node: LiveNode }): ReactNode {
+  const problem = useClusterSelector((cluster) => findWorstProblem(cluster, id));
+  const isInactive = state === "ready" && availability !== "active";
+  if (problem !== undefined && (problem.state !== undefined || !isInactive))
+    return <LinkedBadge problem={problem}>{getProblemState(problem)}</LinkedBadge>;
+  if (isInactive) return <Badge tone="off">{availability}</Badge>;
+  return <Badge tone={state === "ready" ? "good" : "busy"}>{state}</Badge>;
 }
 
 /** Returns undefined for a worker, and until the leader has reported the manager's state. */

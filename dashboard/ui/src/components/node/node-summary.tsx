@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import type { LiveNode } from "../../../../../model/api/live.ts";
 import { getSortedNodes, isRunning } from "../../data/derive.ts";
 import { useCluster } from "../../data/live.ts";
+import { findWorstProblem } from "../../data/problems.ts";
 import { formatMemory, pluralize } from "../format.ts";
 import { getManagerStatus } from "./node-status.tsx";
 import { countTolerableFailures } from "./quorum.ts";
@@ -12,7 +13,7 @@ export function NodeSummary(): ReactNode {
   const nodes = getSortedNodes(cluster);
   const readyNodes = nodes.filter(({ state }) => state === "ready");
   const activeNodes = readyNodes.filter(({ availability }) => availability === "active");
-  const impairedCount = readyNodes.filter(({ conditions }) => conditions !== undefined).length;
+  const impairedCount = readyNodes.filter(({ id }) => findWorstProblem(cluster, id) !== undefined).length;
   const managers = nodes.filter(({ isManager }) => isManager);
   const voters = managers.filter(({ isNonVoter }) => !isNonVoter);
   const statuses = managers.map((node) => getManagerStatus(cluster, node));
@@ -35,7 +36,7 @@ export function NodeSummary(): ReactNode {
         value={`${readyNodes.length} of ${nodes.length}`}
         isBad={readyNodes.length < nodes.length}
       >
-        {impairedCount > 0 ? `${impairedCount} with a condition` : `${activeNodes.length} accepting tasks`}
+        {impairedCount > 0 ? `${impairedCount} with a problem` : `${activeNodes.length} accepting tasks`}
       </SummaryStatistic>
       <SummaryStatistic
         title="Managers reachable"

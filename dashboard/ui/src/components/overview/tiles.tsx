@@ -3,10 +3,11 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { getClusterHealth, isJob, type ServiceRow } from "../../data/derive.ts";
 import type { Cluster } from "../../data/live.ts";
+import { findWorstProblem } from "../../data/problems.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import type { Tone } from "../common.tsx";
 import { formatBytes, formatPercent, pluralize } from "../format.ts";
-import { findWorstProblem, getServiceState } from "../service/service-state.ts";
+import { getServiceState } from "../service/service-state.ts";
 import "./tiles.css";
 
 /** Summarizes the cluster's health, capacity and usage. */
@@ -25,7 +26,7 @@ export function Tiles({
   const managers = nodes.filter(({ isManager }) => isManager).length;
   // Jobs and stopped services are not expected to run, so they are neither healthy nor unhealthy.
   const services = rows.filter(({ service }) => !isJob(service));
-  const tones = services.map((row) => getServiceState(row, findWorstProblem(cluster, row))[0]);
+  const tones = services.map((row) => getServiceState(row, findWorstProblem(cluster, row.service.id))[0]);
   const idleCount = tones.filter((tone) => tone === "off").length;
   return (
     <ul className="tiles" aria-label="Cluster summary">

@@ -3,7 +3,7 @@ import { Link, useLocation } from "wouter";
 import type { LiveNode, LiveService, Problem } from "../../../../../model/api/live.ts";
 import { callApi } from "../../data/api.ts";
 import { useClusterSelector } from "../../data/live.ts";
-import { getNodePath, getServicePath, getStackPath, getVolumePath } from "../../data/navigation.ts";
+import { getNodePath, getResourcePath, getServicePath, getStackPath, getVolumePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
 import { Action } from "../action.tsx";
 import { updateNode } from "../node/node-update.ts";
@@ -23,6 +23,8 @@ export function getProblemTarget({ about, topic, volumes = [], action }: Problem
   if (action?.kind === "requests") return { label: "View requests", href: `${getServicePath(about)}/requests` };
   if (action?.kind === "revision")
     return { label: "View revision", href: `${getStackPath(about.name)}/history/${action.number}` };
+  if (action?.kind === "rotation")
+    return { label: `View ${action.of}`, href: getResourcePath(action.of, { id: "", name: action.name }) };
   if (topic !== undefined) return { label: `View ${topic}`, href: `/${topic}` };
   if (about.kind === "service") return { label: "View service", href: getServicePath(about) };
   if (about.kind === "node") return { label: "View node", href: getNodePath(about) };
@@ -48,7 +50,8 @@ export function ProblemAction({ problem }: { readonly problem: Problem }): React
   );
   const canDeploy = usePermission("deploy", service?.stack);
   const isAdmin = usePermission("admin");
-  if (service === undefined || topic !== undefined) return <LinkButton {...getProblemTarget(problem)} />;
+  if (service === undefined || topic !== undefined || action?.kind === "rotation")
+    return <LinkButton {...getProblemTarget(problem)} />;
   const path = getServicePath(service);
   if (isAdmin && node !== undefined) return <ActivateNode node={node} />;
   if (canDeploy && action?.kind === "rollback") return <RollBack service={service} />;

@@ -3,6 +3,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { useCluster } from "../../data/live.ts";
 import { getResourcePath } from "../../data/navigation.ts";
+import { listUnrotatedServices } from "../../data/problems.ts";
 import { Badge, RelativeTime, StackLink } from "../common.tsx";
 import { pluralize } from "../format.ts";
 import { CreateFileDialog } from "./create-file.tsx";
@@ -29,7 +30,7 @@ export function FilesPage({ kind }: { readonly kind: FileKind }): ReactNode {
     const users = listServices(cluster, (service) =>
       [row, ...older].some((version) => usesFile(service, kind, version)),
     );
-    const isIncomplete = users.some((service) => older.some((version) => usesFile(service, kind, version)));
+    const isIncomplete = listUnrotatedServices(cluster, kind, row.name).length > 0;
     return (
       <tr key={row.id}>
         <th scope="row" className="with-note">

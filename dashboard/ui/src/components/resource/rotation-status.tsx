@@ -5,6 +5,7 @@ import type { LiveSecretOrConfig, LiveService } from "../../../../../model/api/l
 import type { Service } from "../../../../../model/api/responses.ts";
 import { useCluster } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
+import { listUnrotatedServices } from "../../data/problems.ts";
 import { useFetch } from "../../data/use-fetch.ts";
 import { Badge, type Tone } from "../common.tsx";
 import { Problems } from "../problem/problems.tsx";
@@ -26,10 +27,10 @@ export function RotationStatus({ kind, versions }: RotationStatusProps): ReactNo
   const [newest, ...older] = versions;
   if (newest === undefined || older.length === 0) return undefined;
   const users = listServices(cluster, (service) => versions.some((version) => usesFile(service, kind, version)));
-  const candidates = users.filter(
-    (service) => isUpdating(service) || older.some((version) => usesFile(service, kind, version)),
-  );
-  return candidates.length === 0 ? undefined : <StatusCard {...{ kind, newest, older, users, candidates }} />;
+  const unrotatedIds = listUnrotatedServices(cluster, kind, newest.name);
+  const candidates = users.filter((service) => isUpdating(service) || unrotatedIds.includes(service.id));
+  if (candidates.length === 0) return undefined;
+  return <StatusCard {...{ kind, newest, older, users, candidates }} isIncomplete={unrotatedIds.length > 0} />;
 }
 
 interface StatusCardProps {
@@ -39,16 +40,17 @@ interface StatusCardProps {
   readonly users: readonly LiveService[];
   /** The services that use this secret or config and may not have finished updating to its newest version. */
   readonly candidates: readonly LiveService[];
+  /** Whether the managers report services that the rotation has not updated. */
+  readonly isIncomplete: boolean;
 }
 
 interface Progress {
   readonly tone: Tone;
   readonly label: string;
   readonly detail: string;
-  readonly isOutdated?: true;
 }
 
-function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps): ReactNode {
+function StatusCard({ kind, newest, older, users, candidates, isIncomplete }: StatusCardProps): ReactNode {
   // Fetch each service's previous spec, to determine whether its update is part of the rotation or an unrelated change.
   const filters = encodeURIComponent(JSON.stringify({ id: candidates.map(({ id }) => id) }));
   // A long list of IDs would exceed the server's limit on the request header size, so fetch all services instead.
@@ -67,7 +69,7 @@ function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps)
       // Ignore a rollback that happened before the newest version was created, because it is unrelated to the rotation.
       const isRolledBack = state.startsWith("rollback") && (service.update?.at ?? 0) >= newest.createdAt;
       const label = isRolledBack ? "rolled back" : "not updated";
-      return { tone: isRolledBack ? "bad" : "busy", label, detail: `Uses ${outdatedVersion.name}`, isOutdated: true };
+      return { tone: isRolledBack ? "bad" : "busy", label, detail: `Uses ${outdatedVersion.name}` };
     }
     if (!isUpdating(service) || !usedOlderVersion(service))
       return { tone: "good", label: "up to date", detail: `Uses ${newest.name}` };
@@ -81,12 +83,11 @@ function StatusCard({ kind, newest, older, users, candidates }: StatusCardProps)
   const doneCount = rows.filter(({ tone }) => tone === "good").length;
   if (doneCount === rows.length) return undefined;
   const failedIds = rows.filter(({ tone }) => tone === "bad").map(({ service }) => service.id);
-  const isResumable = rows.some(({ isOutdated }) => isOutdated);
   return (
     <Card
-      title={isResumable || failedIds.length > 0 ? "Rotation incomplete" : "Rotation in progress"}
+      title={isIncomplete ? "Rotation incomplete" : "Rotation in progress"}
       description={`Services updated to ${newest.name}: ${doneCount} of ${rows.length}`}
-      actions={isResumable ? <ResumeAction kind={kind} row={newest} /> : undefined}
+      actions={isIncomplete ? <ResumeAction kind={kind} row={newest} /> : undefined}
     >
       <ul className="service-rows">
         {rows.map(({ service, tone, label, detail }) => (

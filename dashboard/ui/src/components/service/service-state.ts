@@ -1,17 +1,10 @@
 import type { Problem } from "../../../../../model/api/live.ts";
 import { isJob, type ServiceRow } from "../../data/derive.ts";
-import type { Cluster } from "../../data/live.ts";
-import { getProblemTone } from "../../data/problems.ts";
+import { getProblemState, getProblemTone } from "../../data/problems.ts";
 import { getTaskTone, type Tone } from "../common.tsx";
 import { describeUpdate } from "./update-label.ts";
 
 type State = readonly [tone: Tone, label: string];
-
-/** Among problems of the same level, prefers a problem of the service itself to a problem of its backups, for example. */
-export function findWorstProblem({ problems }: Cluster, { service }: ServiceRow): Problem | undefined {
-  const own = problems.filter(({ about }) => about.id === service.id);
-  return own.find(({ level, state }) => level === own[0]?.level && state !== undefined) ?? own[0];
-}
 
 /** Only the managers decide that a service is unhealthy. Without a problem, the state describes what the service is doing. */
 export function getServiceState(row: ServiceRow, problem: Problem | undefined): State {
@@ -20,16 +13,9 @@ export function getServiceState(row: ServiceRow, problem: Problem | undefined): 
     isStopped || update === undefined || update.state.endsWith("completed") ? undefined : describeUpdate(update);
   if (progress !== undefined && (progress.tone === "bad" || problem?.level !== "error"))
     return [progress.tone, progress.label];
-  if (problem !== undefined) return [getProblemTone(problem), problem.state ?? describeSideProblem(problem)];
+  if (problem !== undefined) return [getProblemTone(problem), getProblemState(problem)];
   if (isStopped) return ["off", "stopped"];
   return isJob(row.service) ? getJobActivity(row) : getServiceActivity(row);
-}
-
-const topicNames = { alerts: "alert", backups: "backup", routes: "route", volumes: "volume" } as const;
-
-function describeSideProblem({ level, topic }: Problem): string {
-  const noun = level === "error" ? "problem" : "warning";
-  return topic === undefined ? noun : `${topicNames[topic]} ${noun}`;
 }
 
 function getServiceActivity({ service, tasks, running, desired }: ServiceRow): State {

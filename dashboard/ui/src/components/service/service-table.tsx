@@ -5,13 +5,13 @@ import { compare, isJob, type ServiceRow } from "../../data/derive.ts";
 import { useClusterSelector } from "../../data/live.ts";
 import { getServicePath } from "../../data/navigation.ts";
 import { usePermission } from "../../data/permission.ts";
-import { getProblemTone } from "../../data/problems.ts";
+import { findWorstProblem, getProblemTone } from "../../data/problems.ts";
 import { Badge, RelativeTime, StackLink, TaskSquares } from "../common.tsx";
 import { stripStackPrefix } from "../format.ts";
 import { LinkedBadge } from "../problem/problems.tsx";
 import { splitIntoSections, TableSection } from "../table-section.tsx";
 import { EmptyState } from "../ui/layout.tsx";
-import { findWorstProblem, getServiceState } from "./service-state.ts";
+import { getServiceState } from "./service-state.ts";
 
 interface ServiceTableProps {
   readonly rows: readonly ServiceRow[];
@@ -128,7 +128,7 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
 
 /** Shows a service's state as a badge. */
 export function ServiceState({ row }: { readonly row: ServiceRow }): ReactNode {
-  const problem = useClusterSelector((cluster) => findWorstProblem(cluster, row));
+  const problem = useClusterSelector((cluster) => findWorstProblem(cluster, row.service.id));
   const [tone, label] = getServiceState(row, problem);
   return problem !== undefined && tone === getProblemTone(problem) ? (
     <LinkedBadge problem={problem}>{label}</LinkedBadge>

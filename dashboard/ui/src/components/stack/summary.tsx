@@ -2,11 +2,11 @@ import type { ReactNode } from "react";
 import type { RouteSummary } from "../../../../../model/api/route-responses.ts";
 import { isJob, type ServiceRow } from "../../data/derive.ts";
 import { live } from "../../data/live.ts";
-import { useProblems } from "../../data/problems.ts";
+import { findWorstProblem, useProblems } from "../../data/problems.ts";
 import { Badge, type Tone } from "../common.tsx";
 import { LinkedBadge, ProblemBadge } from "../problem/problems.tsx";
 import { RouteUrl } from "../route/route-url.tsx";
-import { findWorstProblem, getServiceState } from "../service/service-state.ts";
+import { getServiceState } from "../service/service-state.ts";
 import { Timestamp } from "../volume/shared.tsx";
 
 interface RowsProps {
@@ -47,7 +47,7 @@ function getActivity(rows: readonly ServiceRow[]): readonly [Tone, string] {
 function countTasks(rows: readonly ServiceRow[]): Pick<ServiceRow, "running" | "desired"> {
   const cluster = live.snapshot();
   const services = rows.filter(
-    (row) => !isJob(row.service) && (row.tasks.length > 0 || findWorstProblem(cluster, row) !== undefined),
+    (row) => !isJob(row.service) && (row.tasks.length > 0 || findWorstProblem(cluster, row.service.id) !== undefined),
   );
   const sum = (field: "running" | "desired"): number => services.reduce((total, row) => total + row[field], 0);
   return { running: sum("running"), desired: sum("desired") };
