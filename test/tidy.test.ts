@@ -29,7 +29,7 @@ const mayImport: Record<string, readonly string[]> = Object.fromEntries(
  * code must be pure and synchronous.
  */
 const impurePaths =
-  /(^|\/)io\/|^(cli|client|daemon|node(?!\/role\/)|dashboard|deploy|test|manager\/(features\/\w+\/)?api|worker\/(engine|features)|raft\/test|raft\/bench)\//;
+  /(^|\/)io\/|^(cli|client|daemon|node(?!\/role\/)|dashboard|deploy|test|manager\/(features\/[\w-]+\/)?api|worker\/(engine|features)|raft\/test|raft\/bench)\//;
 const isTest = (file: string): boolean =>
   /\.(test|e2e|long)\.ts$|(^|\/)scenario\/|contract\.ts$|(^|\/)test\//.test(file);
 

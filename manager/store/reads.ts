@@ -119,6 +119,9 @@ export abstract class BaseView extends FeatureView implements IndexedView {
   secrets(): Iterable<Secret> {
     return this.all("secret");
   }
+  removedSecrets(): Iterable<Secret> {
+    return this.all("removedSecret");
+  }
   config(id: ConfigId): Config | undefined {
     return this.get("config", id);
   }

@@ -346,10 +346,20 @@ export interface Revision {
   readonly Spec: ServiceSpec;
 }
 
+/** An item of `GET /skein/v1/removed-secrets`. */
+export interface RemovedSecretSummary {
+  readonly ID: string;
+  readonly Name: string;
+  readonly RemovedAt: string;
+  readonly ExpiresAt: string;
+}
+
 /** `GET /skein/v1/audit`: an audit log entry. */
 export interface AuditedChange {
   readonly Time: string;
   readonly By: string;
+  /** Set if the managers made the change. `By` is then its cause, or the user whose failed deploy was rolled back. */
+  readonly Automatic?: true;
   readonly From?: string;
   /** The requested operation, such as "service update shop_web". */
   readonly Asked: string;

@@ -37,6 +37,7 @@ import type {
   JoinTokenResponse,
   Outage,
   Rebalance,
+  RemovedSecretSummary,
   Revision,
   ServiceCreateResponse,
   ServiceOperation,
@@ -201,6 +202,9 @@ const stacks = {
   ),
   "POST /skein/v1/stacks/{id}/failed-deploy": route<unknown>(
     "Records that a deploy has failed without a revision. For an hour, a rollback then requires `To`.",
+  ),
+  "GET /skein/v1/removed-secrets": route<readonly RemovedSecretSummary[]>(
+    "Lists the `ID`, `Name`, `RemovedAt` and `ExpiresAt` of each secret that can be restored.",
   ),
   "POST /skein/v1/secrets/{id}/restore": route<unknown>("Restores a secret that was removed in the last seven days."),
   "POST /skein/v1/stacks/{id}/removal": route<{ readonly Warnings?: readonly string[] } | undefined>(

@@ -15,6 +15,8 @@ export interface AuditBatch {
 export interface AuditedChange {
   /** The caller's name. */
   readonly by: string;
+  /** See `CommandEnvelope.isAutomatic`. */
+  readonly isAutomatic?: true;
   /** The origin of the request, such as the client's IP address. Absent if unknown. */
   readonly from?: string;
   /** The equivalent CLI command and the object name, such as "service update shop_web". */

@@ -42,6 +42,8 @@ export interface CommandEnvelope {
   readonly key?: IdempotencyKey;
   /** The name of the requesting user. Absent for commands that managers and nodes issue automatically. */
   readonly by?: string;
+  /** Set if the managers issue the command automatically, although `by` names a cause or an earlier request's user. */
+  readonly isAutomatic?: true;
   /** The origin of the user's request, if known. */
   readonly askedFrom?: string;
   /** The permissions to enforce. Absent for admins, and for commands that managers and nodes issue automatically. */

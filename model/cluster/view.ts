@@ -86,6 +86,7 @@ export interface View extends StackView {
   networks(): Iterable<Network>;
   secret(id: SecretId): Secret | undefined;
   secrets(): Iterable<Secret>;
+  removedSecrets(): Iterable<RemovedSecret>;
   config(id: ConfigId): Config | undefined;
   configs(): Iterable<Config>;
   volume(id: string): Volume | undefined;

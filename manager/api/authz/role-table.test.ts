@@ -94,7 +94,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/ingress      POST /skein/v1/ingress
     GET /skein/v1/backup       POST /skein/v1/restore        POST /skein/v1/reconnect     POST /skein/v1/resume
     GET /skein/v1/rebuild      POST /skein/v1/rebuild
-    GET /skein/v1/managers     POST /skein/v1/secrets/{}/restore
+    GET /skein/v1/managers     POST /skein/v1/secrets/{}/restore  GET /skein/v1/removed-secrets
     POST /skein/v1/backups/targets     POST /skein/v1/backups/targets/{}/update
     DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/prune   POST /skein/v1/services/{}/prune
     POST /skein/v1/backups/targets/{}/backup

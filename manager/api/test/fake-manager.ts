@@ -117,6 +117,7 @@ export class FakeManager implements ManagerBackend {
       networks: () => network.values(),
       secret: (id) => secret.get(id),
       secrets: () => secret.values(),
+      removedSecrets: () => this.tables.removedSecret.values(),
       config: (id) => config.get(id),
       configs: () => config.values(),
       volume: (id) => this.tables.volume.get(id),

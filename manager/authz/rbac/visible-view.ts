@@ -129,6 +129,9 @@ export class VisibleView implements View {
   *secrets(): Generator<Secret> {
     for (const row of this.#all.secrets()) yield* toArray(this.#secretOrConfig("secret", row));
   }
+  *removedSecrets(): Generator<Secret> {
+    if (this.#permissions.role === "admin") yield* this.#all.removedSecrets();
+  }
   config: View["config"] = (id) => this.#secretOrConfig("config", this.#all.config(id));
   *configs(): Generator<Config> {
     for (const row of this.#all.configs()) yield* toArray(this.#secretOrConfig("config", row));

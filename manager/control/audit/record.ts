@@ -121,8 +121,12 @@ function getReplacedGrantIds(draft: Draft, { kind }: Command): readonly string[]
   return draft.changes().flatMap(({ table, id, row }) => (table === "grant" && row === undefined ? [id] : []));
 }
 
-function getAuthor({ by = "", askedFrom }: Pick<Command, "by" | "askedFrom">): Pick<AuditedChange, "by" | "from"> {
-  return { by: truncate(by), ...(askedFrom !== undefined && { from: truncate(askedFrom) }) };
+function getAuthor({ by = "", isAutomatic, askedFrom }: Command): Pick<AuditedChange, "by" | "isAutomatic" | "from"> {
+  return {
+    by: truncate(by),
+    ...(isAutomatic && { isAutomatic }),
+    ...(askedFrom !== undefined && { from: truncate(askedFrom) }),
+  };
 }
 
 function describeForAudit(

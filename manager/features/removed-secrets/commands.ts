@@ -1,16 +1,13 @@
-import type { Instant } from "../../../base/clock.ts";
 import { precondition, SkeinError } from "../../../base/error.ts";
-import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import type { View } from "../../../model/cluster/view.ts";
-import type { RemovedSecret } from "../../../model/service/secret.ts";
 import { getIdParameter, respondCreated } from "../../api/command-route.ts";
 import { done } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
 import type { Draft } from "../../store/draft.ts";
 import { nameKey } from "../../store/index.ts";
+import { getExpiry } from "./expiry.ts";
 
 type RemovedSecretCommand =
   /** `id` is the secret's ID or name. */
@@ -21,8 +18,6 @@ declare module "../../../model/cluster/command.ts" {
     readonly removedSecrets: RemovedSecretCommand;
   }
 }
-
-const retentionMs = 7 * 24 * 3_600_000;
 
 export const commands: CommandTable<RemovedSecretCommand> = {
   restoreSecret: {
@@ -50,10 +45,6 @@ export const commands: CommandTable<RemovedSecretCommand> = {
     },
   },
 };
-
-export function getExpiry(view: View, { meta: { createdAt } }: RemovedSecret): Instant {
-  return getDeletionTime(view.cluster(), createdAt + retentionMs, createdAt);
-}
 
 function restoreSecret(draft: Draft, { id }: { readonly id: string }, { now }: Context): CommandResult {
   const byId = draft.get("removedSecret", id);

@@ -39,6 +39,14 @@ test("ends the revision if its automatic rollback does not fit into a Raft entry
   });
 });
 
+test("marks the audit log entries of an automatic rollback, but not those of the deploy", async () => {
+  await cluster.deploy({ api: "", web: "" });
+  await failAtomically({ api: "image=api:2", web: `after=api image=web:2 ${failing}` });
+  const changes = [...cluster.world.state.auditBatches()].flatMap((batch) => batch.changes);
+  const updates = changes.filter(({ asked }) => asked.endsWith(" shop_api")).slice(1);
+  expect(updates.map(({ isAutomatic }) => isAutomatic)).toEqual([undefined, true]);
+});
+
 describe("a service with data", () => {
   test.each([
     [`image=db:2 ${data}`, "db:2", "image db:2, because db:1 may be unable to read its data"],

@@ -68,6 +68,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/containers/:id": ({ container }) => [`/skein/v1/containers/${container}`],
   "/networks": () => ["/networks"],
   "/networks/:id": ({ network }) => [`/networks/${network}`, `/networks/${network}?verbose=true`],
+  "/skein/v1/removed-secrets": () => ["/skein/v1/removed-secrets"],
   "/secrets": () => ["/secrets"],
   "/secrets/:id": ({ secret }) => [`/secrets/${secret}`],
   // This route has no example request, because resource usage would change between the leader's response and the

@@ -26,6 +26,7 @@ const controlsByCommand: readonly (readonly [string, string])[] = [
   ["service rm", "“Remove”"],
   ["service explain", "the service's page"],
   ["service ps", "the service's tasks"],
+  ["secret restore", "“Restore” on the Secrets page"],
   ["stack rm", "“Remove”"],
   ["backup runs", "the backup runs"],
   ["backup run", "“Back up now”"],

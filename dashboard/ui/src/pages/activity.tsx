@@ -46,5 +46,7 @@ function AuditLog({ events }: { readonly events: readonly SwarmEvent[] }): React
       An entry appears here when a user changes the cluster through the dashboard, the CLI or the API.
     </EmptyState>
   );
-  return <ActivityList entries={data.map(convertAuditEntry)} isAudit empty={empty} />;
+  // The Events tab has the automatic changes.
+  const entries = data.filter(({ Automatic }) => Automatic !== true).map(convertAuditEntry);
+  return <ActivityList entries={entries} isAudit empty={empty} />;
 }

@@ -189,6 +189,20 @@ describe("the audit log", () => {
     await user.waitForText("996 of 1000 entries");
   });
 
+  test("omits the changes that the managers made automatically", async () => {
+    const change = {
+      by: "preview expiry",
+      isAutomatic: true,
+      asked: "preview expire a--1",
+      details: "",
+      objects: [],
+    } as const;
+    const meta = { version: 1_000, createdAt: 0, updatedAt: 0 };
+    cluster.write([put("audit", { id: "automatic", meta, changes: [change] })]);
+    await open("/activity");
+    expect(await page.getByText(/^\d+ entries/).textContent()).toBe("1000 entries");
+  });
+
   test("combines the filters in the URL, and escapes user-supplied text", async () => {
     await open("/activity?user=alice&until=1h&q=ONERROR+image");
     await user.waitForText(hostile);

@@ -192,6 +192,10 @@ describe("secrets and configs", () => {
     await user.confirmAction("Remove", "skein secret rm shop_password");
     await page.waitForURL("**/secrets/shop_password.2");
     expect(findFile("secret", "shop_password")).toBeUndefined();
+    await user.open("Secrets");
+    await user.confirmAction("Restore", "Brings back shop_password with");
+    await region("Removed secrets").waitFor({ state: "detached" });
+    expect(findFile("secret", "shop_password")?.Data).toBe(btoa("hunter2"));
   });
 
   test("resumes a rotation that stopped midway, after a reload", async () => {
@@ -205,7 +209,9 @@ describe("secrets and configs", () => {
     await user.waitForText(/shop_password.2 is stored, but 1 service could not be updated.*shop_web: no space left/s);
     expect(["shop_db", "shop_web"].map(getSecretName)).toEqual(["shop_password.2", "shop_password"]);
     await page.unrouteAll();
-    await user.visit("/secrets");
+    await user.visit("/");
+    await user.waitForText("The rotation of secret shop_password is incomplete in shop_web");
+    await user.open("View secret", "Secrets");
     await user.waitForText("rotation incomplete");
     await user.open("shop_password.2");
     await region("Rotation incomplete")

@@ -25,11 +25,12 @@ async function getAudit(manager: ReadBackend, { query }: Call): Promise<ApiRespo
 
 function convertChange(
   { meta }: AuditBatch,
-  { by, from, asked: requested, details, stack, refused }: AuditedChange,
+  { by, isAutomatic, from, asked: requested, details, stack, refused }: AuditedChange,
 ): answer.AuditedChange {
   return {
     Time: formatRfc3339(meta.updatedAt),
     By: by,
+    ...(isAutomatic && { Automatic: true }),
     ...(from !== undefined && { From: from }),
     Asked: requested,
     Details: details,

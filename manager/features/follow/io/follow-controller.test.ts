@@ -119,6 +119,7 @@ test("updates the service, and records the update in the audit log and the histo
   expect([...leader.state.auditBatches()].flatMap(({ changes }) => changes)).toMatchObject([
     {
       by: "the label skein.follow",
+      isAutomatic: true,
       asked: "service update web",
       details: expect.stringMatching(/^image .*1111.*2222/),
     },

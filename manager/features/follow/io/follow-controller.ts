@@ -108,7 +108,7 @@ async function submitCheck(port: FollowPort, service: Service, check: TagCheck, 
   if (check.kind !== "moved" && recordTagCheck(service, check, 0) === service.follow) return;
   const command = { id: service.id, image: getRequestedService(service).spec.TaskTemplate.ContainerSpec.Image, check };
   await port.submit(
-    { kind: "followTag", ...command, ...(check.kind === "moved" && { by: automaticUpdateAuthor }) },
+    { kind: "followTag", ...command, ...(check.kind === "moved" && { by: automaticUpdateAuthor, isAutomatic: true }) },
     signal,
   );
 }

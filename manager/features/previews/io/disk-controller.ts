@@ -33,7 +33,7 @@ function createStopJob(port: LeaderPort, { id, spec }: Service): Job {
     failure: "failed to stop a service of a preview; retrying",
     logFields: { service: spec.Name },
     run: async (signal) => {
-      await port.submit({ kind: "stopService", id, stopped: true, by: "nearly full disk" }, signal);
+      await port.submit({ kind: "stopService", id, stopped: true, by: "nearly full disk", isAutomatic: true }, signal);
       port.log("stopped a service of a preview, because its node's disk is nearly full", { service: spec.Name });
     },
   };

@@ -31,7 +31,7 @@ test("removes a preview when its lifetime has passed since the last deploy", asy
   await clock.advance(2_000);
   expect(exists()).toBe(false);
   const audit = [...world.state.auditBatches()].flatMap(({ changes }) => changes);
-  expect(audit).toContainEqual(expect.objectContaining({ asked: "preview expire shop--pr1" }));
+  expect(audit).toContainEqual(expect.objectContaining({ asked: "preview expire shop--pr1", isAutomatic: true }));
 });
 
 test("keeps a preview for a day after the clock has jumped past its expiry", async () => {

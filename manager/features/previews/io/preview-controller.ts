@@ -65,7 +65,7 @@ function createCommandJob(
     failure: "failed to remove a preview; retrying",
     logFields: { stack: id },
     run: async (signal) => {
-      await port.submit({ kind, id, by: auditName }, signal);
+      await port.submit({ kind, id, by: auditName, isAutomatic: true }, signal);
       if (kind === "expirePreview" && port.view().stack(id)?.preview?.removal !== undefined)
         port.log("removing an expired preview", { stack: id });
       // The command changes nothing while an object is in use, so the next plan would repeat it at once.

@@ -107,7 +107,9 @@ class Fixture {
 
   get audit(): readonly string[] {
     const changes = [...this.world.state.auditBatches()].flatMap((batch) => batch.changes);
-    return changes.map(({ by, asked, details }) => `${by}: ${asked}: ${details}`);
+    return changes
+      .filter(({ isAutomatic }) => isAutomatic)
+      .map(({ by, asked, details }) => `${by}: ${asked}: ${details}`);
   }
 }
 

@@ -85,7 +85,8 @@ class CanaryMonitor implements Job {
     if (decision.kind === "wait") return;
     const kind = decision.kind === "promote" ? "promoteService" : "failCanary";
     const { reason } = decision;
-    await submit({ kind, id: service.id, attempt: getAttemptKey(service), reason, by: auditName }, signal);
+    const author = { by: auditName, isAutomatic: true } as const;
+    await submit({ kind, id: service.id, attempt: getAttemptKey(service), reason, ...author }, signal);
   }
 
   #listCanaryTasks({ id, specVersion }: Service): readonly Task[] {

@@ -1,6 +1,6 @@
 import { never } from "../../../../base/clock.ts";
 import type { Controller, LeaderPort } from "../../../io/controller/controller.ts";
-import { getExpiry } from "../commands.ts";
+import { getExpiry } from "../expiry.ts";
 
 export function createExpiryController(port: LeaderPort): Controller {
   const run = (signal: AbortSignal): Promise<unknown> => port.submit({ kind: "expireRemovedSecrets" }, signal);

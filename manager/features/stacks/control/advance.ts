@@ -16,7 +16,7 @@ import { listOverwrittenCount } from "../warnings/manual-changes.ts";
 import { countBytes } from "./admit.ts";
 import { rollBackAutomatically } from "./automatic-rollback.ts";
 import { hasFreedPorts } from "./freed-ports.ts";
-import { type Actor, attempt, toActor } from "./request.ts";
+import { type Actor, asAutomatic, attempt, toActor } from "./request.ts";
 import { forgetStack, listUnusedObjects, putRevision, removeObjects } from "./retention.ts";
 import { toRequestedService } from "./rollback.ts";
 import { applyStep } from "./steps.ts";
@@ -83,7 +83,7 @@ function* takeSteps(draft: Draft, deploy: Deploy, context: Context): Pausable<bo
   const services = new Map(
     yield* mapPausably(entries, (entry) => [entry.name, toRequestedService(draft, entry, registryAuths)] as const),
   );
-  const input = { ...getActor(deploy, context), stack, services, dnsNames, rollbackTo: revision.rollbackTo };
+  const input = { ...getActor(draft, deploy, context), stack, services, dnsNames, rollbackTo: revision.rollbackTo };
   let [count, bytes] = [0, 0];
   for (const step of end < 0 ? remaining : remaining.slice(0, end)) {
     const nested = createDraft(draft);
@@ -125,8 +125,10 @@ function hasAccess(draft: Draft, { plan: { grantId } }: Deploy): boolean {
   );
 }
 
-function getActor({ plan, revision }: Deploy, context: Context): Actor {
-  return toActor({ ...plan, ...revision }, context);
+function getActor(draft: Draft, { stack, plan, revision }: Deploy, context: Context): Actor {
+  const actor = toActor({ ...plan, ...revision }, context);
+  const isAutomatic = draft.stack(stack)?.revisions.some(({ rolledBackBy }) => rolledBackBy === revision.number);
+  return isAutomatic === true ? asAutomatic(actor) : actor;
 }
 
 export function* endRevision(
@@ -138,7 +140,7 @@ export function* endRevision(
   const { stack } = deploy;
   // A step may have added warnings since the caller has read the plan.
   const { plan } = getDeploy(draft, stack, deploy.revision);
-  const actor = getActor(deploy, context);
+  const actor = getActor(draft, deploy, context);
   const revision = {
     ...deploy.revision,
     state,
@@ -160,7 +162,7 @@ export function* endRevision(
     });
   // The rollback comes first, because the files of its specs are then no longer unused.
   const rollbackWarnings =
-    state === "failed" ? yield* rollBackAutomatically(draft, { ...deploy, revision }, actor) : [];
+    state === "failed" ? yield* rollBackAutomatically(draft, { ...deploy, revision }, asAutomatic(actor)) : [];
   const unused = listUnusedObjects(draft, stack, state === "succeeded" ? plan.pruneExcept : undefined);
   const { removed, warnings } = yield* removeObjects(draft, unused, actor);
   const laterWarnings = [

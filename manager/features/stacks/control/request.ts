@@ -52,6 +52,10 @@ export interface Actor {
   readonly context: Context;
 }
 
+export function asAutomatic({ author, context }: Actor): Actor {
+  return { author: { ...author, isAutomatic: true }, context };
+}
+
 export function toActor({ by, askedFrom, caller }: CommandEnvelope, context: Context): Actor {
   const author = { ...(by !== undefined && { by }), ...(askedFrom && { askedFrom }), ...(caller && { caller }) };
   return { author, context };

@@ -26,11 +26,11 @@ export function RemoveAction({ kind, row: { id, name }, users, stack, next }: Re
   };
   return (
     <Action
-      isIrreversible
+      variant="danger"
       label="Remove"
       icon={Trash2}
       stack={stack}
-      description={`Removes the ${kind} ${name}. Services cannot roll back to revisions that used it.`}
+      description={`Removes the ${kind} ${name}. Services cannot roll back to revisions that used it.${kind === "secret" ? " For seven days, an admin can restore it on the Secrets page." : ""}`}
       command={`skein ${kind} rm ${quoteShellArgument(name)}`}
       isSubmitDisabled={users.length > 0}
       run={remove}
