@@ -61,8 +61,9 @@ export function Console({ service: { id, name } }: { readonly service: LiveServi
         <CommandLine text={["skein", "service", "run", "-it", name, ...args].map(quoteShellArgument).join(" ")} />
       </form>
       <p className="soft">
-        The command runs in a new container with the service's image, settings and volumes, and stops when you leave
-        this page. Press Shift-Tab to leave the terminal.
+        The command runs in a new container with the service's image, settings, named volumes and host paths, and stops
+        when you leave this page. Anonymous volumes start empty there, so to reach their files, open the Terminal of a
+        running task. Press Shift-Tab to leave the terminal.
       </p>
       {request !== undefined && <div className="shell" ref={screenRef} />}
     </>
