@@ -95,6 +95,15 @@ describe("removal", () => {
     await expect.poll(() => storage.rows.node(asId("w1"))).toBeUndefined();
   });
 
+  test("names the old copies on a node before its removal", async () => {
+    storage.deploy("shop");
+    move("w1", "w2");
+    await open("/nodes/w1");
+    await choose("w1", "Remove");
+    await dialog().getByText("old copies or standby copies of these volumes: shop_data.").waitFor();
+    expect(await dialog().getByText("becomes unavailable").count()).toBe(0);
+  });
+
   test("drops the record of a volume that no service needs and whose node was removed", async () => {
     storage.deploy("shop");
     removeService();
@@ -213,6 +222,24 @@ describe("backups", () => {
     await open("/volumes");
     await row("multi-1").getByText("backed up", { exact: true }).waitFor();
     await row("multi-3").getByText("no backup yet").waitFor();
+  });
+
+  test.each([
+    ["backed up", false],
+    ["no backup yet", true],
+  ])("shows the volume of a service that was created again as %s (new volume: %s)", async (state, isNewVolume) => {
+    storage.deploy("shop", backedUp);
+    storage.backUp("shop_db");
+    removeService();
+    await open("/volumes/shop_data");
+    if (isNewVolume) {
+      await user.press("Remove this copy");
+      await submit();
+      await user.waitForText("No volumes yet");
+    }
+    storage.deploy("shop", backedUp);
+    await user.visit("/volumes");
+    await row("shop_data").getByText(state, { exact: true }).waitFor();
   });
 
   test("restores a backup after backups were turned off", async () => {

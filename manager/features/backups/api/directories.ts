@@ -8,9 +8,8 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { NodeQuery } from "../../../../model/node/query.ts";
 import { backupDirectoryQuery, backupFilesQuery } from "../../../../model/parse/node-queries.ts";
-import type { ManagerBackend } from "../../../api/backend.ts";
 import { getStorageByNode, maxRecordedNodes } from "../known-repositories.ts";
-import { findManagerNode } from "./repositories.ts";
+import { findManagerNode, type ListingBackend } from "./repositories.ts";
 
 /* Reads a directory target on several nodes, because each node may have its own directory at that path. */
 
@@ -20,7 +19,7 @@ const maxPages = 20;
 
 /** Returns what each connected node finds at the path of a new target. Omits the nodes that lack the directory. */
 export async function inspectDirectories(
-  manager: ManagerBackend,
+  manager: ListingBackend,
   targetUrl: string,
   signal: AbortSignal,
 ): Promise<StorageByNode> {
@@ -56,7 +55,7 @@ interface DirectoryRead {
  * Lists the snapshots in the directories of all nodes. The nodes send the encrypted files, and a manager decrypts them,
  * so that no worker needs the password. A directory that cannot be read is an error only if no snapshot was found.
  */
-export async function readDirectories(manager: ManagerBackend, read: DirectoryRead): Promise<RepositoryContent> {
+export async function readDirectories(manager: ListingBackend, read: DirectoryRead): Promise<RepositoryContent> {
   const { target, path, list, signal } = read;
   const managerId = findManagerNode(manager);
   const history = [...manager.view().backupRuns()]
@@ -127,7 +126,7 @@ function listUnreadNodes(
 }
 
 async function fetchFiles(
-  manager: ManagerBackend,
+  manager: ListingBackend,
   nodeId: NodeId,
   query: FilesQuery,
   signal: AbortSignal,
@@ -149,7 +148,7 @@ interface Broadcast<Request, Reply> {
 
 /** Returns the replies in the order of `nodeIds`. Omits the nodes that fail or do not reply in time. */
 async function queryNodes<Request, Reply>(
-  manager: ManagerBackend,
+  manager: ListingBackend,
   nodeIds: readonly NodeId[],
   { query, request, signal }: Broadcast<Request, Reply>,
 ): Promise<ReadonlyMap<NodeId, Reply>> {

@@ -27,14 +27,13 @@ import { getNodeName } from "../../../../model/node/description.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import { isLive } from "../../../../model/task/task.ts";
-import type { ManagerBackend } from "../../../api/backend.ts";
 import type { Call } from "../../../api/call.ts";
 import { listVisibleServices } from "../../../api/rows.ts";
 import { listVolumes, type Replica } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";
 import { findLastNode } from "../../../volume/slot-data.ts";
 import { type RepositoryContent, readDirectories } from "./directories.ts";
-import { findManagerNode, readRepository } from "./repositories.ts";
+import { findManagerNode, type ListingBackend, readRepository } from "./repositories.ts";
 
 /* Finds backups in the repositories of a target, including the backups of services that were renamed or removed. */
 
@@ -59,10 +58,13 @@ interface BackupQuery {
   readonly nodeId?: NodeId;
 }
 
-type Requester = Pick<Call, "caller" | "signal">;
+interface Requester {
+  readonly caller: Pick<Call["caller"], "stacks">;
+  readonly signal: AbortSignal;
+}
 
 export async function listClusterBackups(
-  manager: ManagerBackend,
+  manager: ListingBackend,
   target: BackupTarget,
   signal: AbortSignal,
 ): Promise<BackupListing> {
@@ -76,7 +78,7 @@ export async function listClusterBackups(
  * has made. A rename in a compose file removes the service and creates another.
  */
 export async function listServiceBackups(
-  manager: ManagerBackend,
+  manager: ListingBackend,
   query: BackupQuery & { readonly service: Service },
   requester: Requester,
 ): Promise<BackupListing> {
@@ -139,7 +141,7 @@ export function describeSkippedBackup(
  * no such backup, or if the caller may not read it. The error is the same in both cases.
  */
 export async function listBackupsByName(
-  manager: ManagerBackend,
+  manager: ListingBackend,
   query: BackupQuery & { readonly from: string },
   requester: Requester,
 ): Promise<BackupListing> {
@@ -268,7 +270,7 @@ interface RepositoryQuery extends BackupQuery {
 
 /** Only managers run restic for a listing, so that a request to list backups sends no credentials to a worker. */
 async function readSnapshots(
-  manager: ManagerBackend,
+  manager: ListingBackend,
   { target, service, repository: path, name, nodeId: destination }: RepositoryQuery,
   { signal }: Pick<Requester, "signal">,
 ): Promise<RepositoryContent> {

@@ -17,6 +17,9 @@ import { createSnapshotLister, type SnapshotRequest } from "../io/repository.ts"
 
 /* Helpers that let API routes list the backups in a backup target's repositories. */
 
+/** The parts of the leader that a listing uses. */
+export type ListingBackend = Pick<ManagerBackend, "view" | "queryClientOf" | "managerStates" | "getComponent">;
+
 export function findTarget(view: View, name: string): BackupTarget {
   const target = view.backupTarget(name);
   if (target === undefined) throw new SkeinError("NOT_FOUND", { kind: "backup target", name });
@@ -30,14 +33,14 @@ export function selectTarget(view: View, service: Service, requested: string | u
   return findTarget(view, requested ?? findBackupTarget(view, spec) ?? requireBackupPolicy(view, spec).target);
 }
 
-export function supportsBackups(manager: ManagerBackend, nodeId: NodeId): boolean {
+export function supportsBackups(manager: ListingBackend, nodeId: NodeId): boolean {
   return backupListQuery.isSupportedBy(manager.queryClientOf(nodeId));
 }
 
 /**
  * Returns a connected manager, preferably the leader. A manager is used because it already has all backup credentials.
  */
-export function findManagerNode(manager: ManagerBackend): NodeId {
+export function findManagerNode(manager: ListingBackend): NodeId {
   const states = [...manager.managerStates()].sort(([, left], [, right]) => Number(right.leader) - Number(left.leader));
   const nodeId = states.map(([id]) => id).find((id) => supportsBackups(manager, id));
   if (nodeId !== undefined) return nodeId;
@@ -46,7 +49,7 @@ export function findManagerNode(manager: ManagerBackend): NodeId {
 
 /** Lists the snapshots in a repository by running restic on a node. */
 export async function readRepository(
-  manager: ManagerBackend,
+  manager: ListingBackend,
   request: SnapshotRequest & { readonly target: string },
   signal: AbortSignal,
 ): Promise<readonly Snapshot[]> {

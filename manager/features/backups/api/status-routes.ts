@@ -36,7 +36,7 @@ import { isNodeLost } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";
 import { listExpiredSnapshots, rejectSuspendedPruning } from "../control/prune.ts";
 import { findScheduledTarget } from "../covered-services.ts";
-import { listKnownRepositories } from "../known-repositories.ts";
+import { getScheduleWithEarlierBackups } from "../earlier-backups.ts";
 import { describeOtherTargets } from "../previous-targets.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../problems.ts";
 import { findDumpSources, listSpecVolumes } from "../restore-plan.ts";
@@ -44,13 +44,13 @@ import {
   type BackupListing,
   describeMissingBackup,
   describeUnreadNodes,
-  explainMissingBackups,
   listBackupRuns,
   listBackupsByName,
   listClusterBackups,
   listServiceBackups,
   toBackupSummary,
 } from "./find-backups.ts";
+import { describeMissingStorage, recordListing } from "./missing-backups.ts";
 import { findTarget, selectTarget } from "./repositories.ts";
 import { listRestorePoints } from "./restore-points.ts";
 
@@ -80,7 +80,11 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
       Schedule: policy?.schedule?.expression,
       Keep: policy && formatRetention(policy.keep ?? defaultRetention),
       Volumes: policy?.mode === "command" ? (findDumpSources(spec, listSpecVolumes(spec)) ?? []) : policy?.sources,
-      ...describeSchedule(view, view.backupSchedule(service.id), findServiceBackupProblems(view, service, now)),
+      ...describeSchedule(
+        view,
+        getScheduleWithEarlierBackups(view, service),
+        findServiceBackupProblems(view, service, now),
+      ),
     });
   });
   const clusterStatuses = [...view.backupTargets()].flatMap((target) => {
@@ -264,38 +268,6 @@ function describeRemovedServices({ backups, removedServices }: BackupListing): s
   if (backups.length > 0 || removedServices.length === 0) return undefined;
   const names = removedServices.slice(0, 10).join(", ");
   return `if the service was renamed, list the backups of its previous name (removed services with backups: ${names})`;
-}
-
-/** Makes missing backups a problem, which the next scheduled backup would otherwise be the first to report. */
-async function recordListing(
-  manager: ManagerBackend,
-  listing: BackupListing,
-  key: string,
-  error: string | undefined,
-  signal: AbortSignal,
-): Promise<void> {
-  const view = manager.view();
-  const service = listVisibleServices(view).find(({ id, spec }) => id === key || spec.Name === key);
-  const schedule = service && view.backupSchedule(service.id);
-  // A node that is down is a problem of its own, and may still have the backups.
-  if (schedule?.target !== listing.target.id || describeUnreadNodes(view, listing) !== undefined) return;
-  if (schedule.missing?.error !== error)
-    await manager.submit({ kind: "reportListing", id: schedule.id, ...(error !== undefined && { error }) }, signal);
-}
-
-/** Returns an error if the cluster has recorded a good backup, because an empty list would hide that the storage is missing. */
-function describeMissingStorage(view: View, listing: BackupListing, key: string | undefined): string | undefined {
-  const { target, repository } = listing;
-  const service = key === undefined ? undefined : findService(view, key);
-  const schedule = service && view.backupSchedule(service.id);
-  const hasBackups =
-    service === undefined
-      ? listKnownRepositories(view, target.id).includes(repository)
-      : schedule?.target === target.id &&
-        Object.values(schedule.slots).some(({ lastGoodAt }) => lastGoodAt !== undefined);
-  if (!hasBackups) return undefined;
-  const subject = service === undefined ? "the cluster state" : `service ${service.spec.Name}`;
-  return `the backups of ${subject} are missing from target ${target.id}: ${explainMissingBackups(view, listing)}`;
 }
 
 /** Lists the backups of a service, which may have been removed. */

@@ -1,18 +1,20 @@
 import { ArrowDown, ArrowUp, Trash2 } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { useLocation } from "wouter";
-import { findVolumesWithData } from "../../../../../client/volume.ts";
+import { formatCopyStatus, hasCurrentData, isCurrentCopy } from "../../../../../client/volume.ts";
 import type { LiveNode } from "../../../../../model/api/live.ts";
 import type { Node } from "../../../../../model/api/responses.ts";
+import type { VolumeCopy } from "../../../../../model/api/volume-responses.ts";
 import type { NodeSpec } from "../../../../../model/node/node.ts";
 import { voterLabel } from "../../../../../model/shared/voter-label.ts";
 import { callApi } from "../../data/api.ts";
+import { useFetch } from "../../data/use-fetch.ts";
 import { usePolling } from "../../data/use-polling.ts";
 import { Action } from "../action.tsx";
 import { LoadingOrError } from "../common.tsx";
 import { Callout } from "../resource/callout.tsx";
-import { useCliQuery } from "../resource/use-cli-query.ts";
 import { CheckboxField } from "../ui/form.tsx";
+import { useStandbyVolumes } from "../volume/standby-copies.tsx";
 import { formatNodeArgument, updateNode } from "./node-update.ts";
 import { describeDemotion, describePromotion, isNextManagerNonVoter } from "./quorum.ts";
 
@@ -128,14 +130,34 @@ export function RemoveNodeAction({ node }: { readonly node: LiveNode }): ReactNo
 const maxVisibleVolumes = 10;
 
 function VolumeWarning({ id }: { readonly id: string }): ReactNode {
-  const { data = [] } = useCliQuery((context) => findVolumesWithData(context, id));
-  if (data.length === 0) return undefined;
-  const names = data.slice(0, maxVisibleVolumes).map(({ Name }) => Name);
+  const { data = [] } = useFetch(`/skein/v1/volumes?node=${id}`);
+  const standbys = useStandbyVolumes().data?.filter(({ NodeID }) => NodeID === id) ?? [];
+  const current = data.filter((copy) => hasCurrentData(copy) && !isOldCopy(copy));
+  const others = [...data.filter(isOldCopy), ...standbys];
   return (
-    <Callout level="blocked">
-      The data of these volumes becomes unavailable: {names.join(", ")}
-      {data.length > names.length && ` and ${data.length - names.length} more`}. Tasks that need the data wait until the
-      host joins again, or until you fail over or recover the service on the volume's page.
-    </Callout>
+    <>
+      {current.length > 0 && (
+        <Callout level="blocked">
+          The data of these volumes becomes unavailable: {formatNames(current)}. Tasks that need the data wait until the
+          host joins again, or until you fail over or recover the service on the volume's page.
+        </Callout>
+      )}
+      {others.length > 0 && (
+        <Callout level="warning">
+          The node has old copies or standby copies of these volumes: {formatNames(others)}. After the removal, you
+          cannot use, download or remove these copies here, and their files stay on the host.
+        </Callout>
+      )}
+    </>
   );
+}
+
+function isOldCopy(copy: VolumeCopy): boolean {
+  return copy.Content === "data" && (!isCurrentCopy(copy) || formatCopyStatus(copy) === "old copy");
+}
+
+function formatNames(copies: readonly { readonly Name: string }[]): string {
+  const names = [...new Set(copies.map(({ Name }) => Name))];
+  const hiddenCount = names.length - maxVisibleVolumes;
+  return names.slice(0, maxVisibleVolumes).join(", ") + (hiddenCount > 0 ? ` and ${hiddenCount} more` : "");
 }
