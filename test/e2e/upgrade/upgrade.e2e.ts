@@ -172,10 +172,21 @@ async function readPlan(host: string): Promise<RollbackPlan> {
 
 const listNetworks = (host: string): Promise<string> => docker(host, "network", "ls", "--format", "{{.Name}}");
 
-/** Sends a request through m1 to the engine of w1. */
-async function inspectContainerOnWorker(): Promise<Output> {
-  const container = (await runningContainers("counter_agent")).find(({ host }) => host === "w1");
-  return await dockerTry("m1", "container", "inspect", container?.id ?? "");
+/** Sends a request through a manager to the engine of another node. */
+async function inspectContainer(manager: string, node: string): Promise<Output> {
+  const container = (await runningContainers("counter_agent")).find(({ host }) => host === node);
+  return await dockerTry(manager, "container", "inspect", container?.id ?? "");
+}
+
+/** Expects `exec` and `cp` through a manager to fail with this message, rather than with a timeout. */
+async function expectRejected(manager: string, node: string, message: RegExp): Promise<void> {
+  const id = (await runningContainers("counter_agent")).find(({ host }) => host === node)?.id ?? "";
+  const commands = [
+    ["exec", id, "true"],
+    ["cp", `${id}:/etc/hostname`, "-"],
+  ];
+  for (const { stderr } of await Promise.all(commands.map((command) => dockerTry(manager, ...command))))
+    expect.soft(stderr).toMatch(message);
 }
 
 test("keeps the previous version in the lead while only one manager is upgraded, even if the leader dies", async () => {
@@ -186,6 +197,8 @@ test("keeps the previous version in the lead while only one manager is upgraded,
         .then(waitUntilHealthy)
         .then(() => expectClosed()),
     async () => {
+      await expectRejected("m3", "m2", /node m2: the manager runs Skein 0\.4.*`skein machine upgrade`/);
+      await expectRejected("m2", "w1", /w1 runs Skein 0\.4.*upgrade w1 first/);
       await killLeader("m1", "m2");
       await docker("m2", "network", "create", "--driver", "overlay", "kept");
       expect(await leader(["m2"])).toBe("m3");
@@ -206,7 +219,7 @@ test("migrates when the old leader dies with two managers upgraded, and keeps th
       await killLeader("m3", "m1");
       await docker("m1", "network", "create", "--driver", "overlay", "lost");
       await expectClosed(["m1", "m2"]);
-      expect((await inspectContainerOnWorker()).stderr).toMatch(/w1 runs Skein 0\.4.*upgrade w1 first/);
+      expect((await inspectContainer("m1", "w1")).stderr).toMatch(/w1 runs Skein 0\.4.*upgrade w1 first/);
     },
     async () => {
       await start("m3", previous);
@@ -215,6 +228,7 @@ test("migrates when the old leader dies with two managers upgraded, and keeps th
       expect(await docker("m1", "node", "inspect", "--format", "{{.ManagerStatus.Reachability}}", "m3")).toBe(
         "unreachable",
       );
+      await expectRejected("m3", "m1", /m3 runs Skein 0\.4.*upgrade m3 with/);
       await expectClosed();
       await skein("m1", "stack", "deploy", "--dry-run", "--resolve-image=never", "-c", composeFile, "counter");
     },
@@ -231,7 +245,7 @@ test("upgrades the other nodes without restarting a container, changing an addre
     ),
   );
   await waitUntilServing(3);
-  expect(await inspectContainerOnWorker()).toMatchObject({ code: 0 });
+  expect(await inspectContainer("m1", "w1")).toMatchObject({ code: 0 });
 });
 
 test("runs new tasks alongside tasks that the older version started, and passes `skein doctor`", async () => {
