@@ -313,8 +313,8 @@ export class Member {
   }
 
   /** Requests the reasons why this node's join is incomplete. Throws SkeinError. */
-  async listJoinObstacles(signal: AbortSignal): Promise<readonly string[]> {
-    const settings = this.#getLeaderCallSettings(AbortSignal.any([signal, this.#stopped.signal]));
+  async listJoinObstacles(): Promise<readonly string[]> {
+    const settings = this.#getLeaderCallSettings(this.#stopped.signal);
     return (await callLeader(managersRpc.checkJoin, {}, settings)).waitingFor ?? [];
   }
 

@@ -1,6 +1,6 @@
+import { setTimeout } from "node:timers/promises";
 import type { Clock } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
-import { wait } from "../../base/io/wait.ts";
 import type { Member } from "../member/member.ts";
 
 /** Covers the switch of a whole cluster, and several lost handshakes, which WireGuard repeats after five seconds. */
@@ -9,12 +9,13 @@ const pollMs = 250;
 
 /**
  * Waits until the new node's encrypted traffic passes, and throws UNAVAILABLE if it does not. The node then stays in the
- * swarm, where nothing depends on it, so that opening the port is the whole fix.
+ * swarm, where nothing depends on it, so that opening the port is the whole fix. The request's own timeout does not
+ * apply, because it would end the wait before the cause is reported.
  */
-export async function confirmJoin(member: Member, clock: Clock, signal: AbortSignal): Promise<void> {
+export async function confirmJoin(member: Member, clock: Clock): Promise<void> {
   const deadline = clock.monotonic() + timeoutMs;
-  for (; ; await wait(pollMs, signal)) {
-    const obstacles = await member.listJoinObstacles(signal);
+  for (; ; await setTimeout(pollMs)) {
+    const obstacles = await member.listJoinObstacles();
     if (obstacles.length === 0) return;
     if (clock.monotonic() < deadline) continue;
     const withheld = member.identity.role === "manager" ? "no vote and no traffic" : "no traffic";

@@ -243,7 +243,7 @@ export class SwarmNode implements NodeBackend {
       needsConfirmation = awaitsEncryption;
       return await this.#joinSwarm(issued, { remote, addresses, abortSignal });
     });
-    if (needsConfirmation) await confirmJoin(member, this.#options.clock, signal);
+    if (needsConfirmation) await confirmJoin(member, this.#options.clock);
   }
 
   async restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult> {

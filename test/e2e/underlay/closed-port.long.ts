@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { dockerTry, engine, lab, skeinTry, splitLines, startLoad } from "../harness/cluster.ts";
+import { dockerTry, engine, eventually, lab, skeinTry, splitLines, startLoad } from "../harness/cluster.ts";
 import { capturePackets } from "../harness/packet-capture.ts";
 import { dockerLine as on } from "../harness/shell.ts";
 import { freshLab, onHost, polling } from "./traffic.ts";
@@ -26,7 +26,7 @@ beforeAll(async () => {
   await on("m1", `swarm init --advertise-addr ${getAddress("m1")}`);
   const flags = ["-d", "--no-resolve-image", "--name", "web", "--mode", "global", "-p", "8080:80"];
   await dockerTry("m1", "service", "create", ...flags, "busybox", "sh", "-c", `echo ${secret} >index.html; httpd -f`);
-  await expect.poll(() => fetchPage("m1"), polling).toBe(secret);
+  await eventually("the service", async () => (await fetchPage("m1")) === secret);
 });
 afterAll(() => lab.down());
 
