@@ -45,7 +45,7 @@ export interface ComposeContainer {
 }
 
 /** The container's values include those that it has inherited from its image. */
-export type ComposeSettings = Parsed<typeof composeSettingsSchema>;
+type ComposeSettings = Parsed<typeof composeSettingsSchema>;
 
 export interface ComposeMount {
   /** The name of a volume, or a host path. */
