@@ -1,3 +1,4 @@
+import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { BlobDescriptor } from "./image.ts";
 
@@ -19,6 +20,11 @@ export interface ImageItem {
    * Docker Engine requests it.
    */
   readonly isTarget?: true;
+  /**
+   * The time of the last push, while the node's copy is incomplete. A push thus changes the item, which makes the node
+   * retry a failed copy at once. Its next regular retry could come after the push has timed out.
+   */
+  readonly pushedAt?: Instant;
 }
 
 /** A layer that was uploaded to this node as part of an unfinished push. Key "blob/<digest>". */

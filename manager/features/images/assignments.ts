@@ -31,13 +31,16 @@ function buildImageItems(
 }
 
 function buildImageItem(image: StoredImage, nodeId: NodeId): ImageItem {
+  const isTarget = image.targets.includes(nodeId);
+  const isIncomplete = isTarget && !image.holders.includes(nodeId);
   return {
     kind: "image",
     digest: image.id,
     mediaType: image.mediaType,
     blobs: image.blobs,
     sources: listImageSourceNodes(image).filter((id) => id !== nodeId),
-    ...(image.targets.includes(nodeId) && { isTarget: true }),
+    ...(isTarget && { isTarget }),
+    ...(isIncomplete && { pushedAt: Math.max(0, ...image.owners.map(({ at }) => at)) }),
   };
 }
 

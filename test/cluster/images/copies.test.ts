@@ -1,12 +1,16 @@
 import { rmSync } from "node:fs";
 import { gzipSync } from "node:zlib";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { backoffDelay } from "../../../base/backoff.ts";
+import { BlobFetcher } from "../../../worker/features/images/store/fetcher.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { joinSwarm, startSwarm } from "../harness/rotation.ts";
 import { getBlobDirectory, hasLayer, PushClient, sha256 } from "./push-client.ts";
 
 /* Tests image pushes while real nodes fail. Also tests that the image store replaces lost copies of an image. */
+
+vi.mock("../../../base/backoff.ts", { spy: true });
 
 let cluster: TestCluster;
 useTestCluster((made) => {
@@ -70,6 +74,24 @@ test("asks the client for the layers again if the only copy of an image is lost,
   expect(await client.listMissing(["base"])).toEqual(["base"]);
   expect(await client.push("app:1", ["base"])).toBe(digest);
   expect(hasLayer(restarted, "base")).toBe(true);
+});
+
+test("completes a repeated push without waiting for the retry delay of a node whose copy has failed", async () => {
+  const [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
+  const client = new PushClient(manager.socket);
+  const digest = await client.push("app:1", ["base"]);
+  const delay = vi.mocked(backoffDelay);
+  onTestFinished(() => void delay.mockReset());
+  const failing = vi.spyOn(BlobFetcher.prototype, "fetch").mockImplementation(async () => {
+    delay.mockReturnValue(3_600_000);
+    throw new Error("no node has an intact copy");
+  });
+  const worker = await addWorker("w1", manager);
+  await until("the failure", async () => manager.node.presumedLeader()?.manager.view().image(digest)?.failures);
+  failing.mockRestore();
+  delay.mockReset();
+  expect(await client.commit("app:1", ["base"])).toMatchObject({ status: 200, body: { Digest: digest } });
+  expect(hasLayer(worker, "base")).toBe(true);
 });
 
 test("does not store the image when the client disconnects during an upload", async () => {
