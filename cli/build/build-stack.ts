@@ -114,6 +114,10 @@ const cacheExportHint =
 const emulationHint =
   'The nodes have another CPU architecture than this computer. If Docker reports "exec format error", build on a computer with their architecture, or install QEMU (on Debian and Ubuntu: apt-get install qemu-user-static).';
 
+function formatMissingEngineHint({ host }: LocalDocker): string {
+  return `Docker Engine at ${host} does not respond. Start it, or build on another computer by setting SKEIN_BUILD_HOST=ssh://USER@HOST.`;
+}
+
 function isForeignPlatform(platform: string | undefined): boolean {
   return platform !== undefined && platform.split("/")[1] !== (process.arch === "x64" ? "amd64" : process.arch);
 }
@@ -147,7 +151,9 @@ async function buildImage(
     });
     const exitCode = await docker.runAttached(command.args, command);
     if (exitCode !== 0) {
-      const hints = [exportsCache(section) && cacheExportHint, isForeignPlatform(platform) && emulationHint];
+      const hints = (await docker.isRunning())
+        ? [exportsCache(section) && cacheExportHint, isForeignPlatform(platform) && emulationHint]
+        : [formatMissingEngineHint(docker)];
       const hint = hints.flatMap((text) => (text === false ? [] : [`\n${text}`])).join("");
       throw new CliError(
         `failed to build ${subject} (service ${service}): docker build exited with code ${exitCode}; nothing was deployed${hint}`,

@@ -134,6 +134,14 @@ describe("stack deploy", () => {
     expect([await mentionsQemu("arm64"), await mentionsQemu("amd64")]).toEqual([!isArm, isArm]);
   });
 
+  test("names SKEIN_BUILD_HOST only if a build fails because the engine does not respond", async () => {
+    const { deploy, docker } = await setUp({ web: { build: "." } });
+    docker.write("fails", "");
+    expect((await deploy()).stderr).not.toContain("SKEIN_BUILD_HOST");
+    docker.write("stopped-", "");
+    expect((await deploy()).stderr).toMatch(/at ssh:\/\/builder.test does not respond.*SKEIN_BUILD_HOST/);
+  });
+
   test("shows the output of a failed build, and deploys nothing", async () => {
     const { deploy, docker, getTask } = await setUp({ db: { image: "db" }, web: { build: "." } });
     docker.write("fails", "");
