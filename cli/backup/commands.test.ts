@@ -68,7 +68,7 @@ test.each([
   ["backup target remvoe offsite", "skein backup target --help"],
   ["backup run", "either a service"],
   ["backup run --target offsite db", "either a service"],
-  ["backup ls --cluster", "either a service"],
+  ["backup ls --cluster db", "either a service"],
   ["backup password --key-file backup.key shop", "stacks/STACK"],
   ["service recover db", "--from-backup is required"],
 ])("the invalid command `%s` fails without sending a request", async (line, message) => {
@@ -84,6 +84,12 @@ test("`backup run --cluster` uses the default target, and fails if there is none
     "nas/backup": { Runs: ["r1"], Warnings: [] },
   });
   expect(await run("backup run --cluster --detach")).toMatchObject({ exitCode: 0, stdout: "r1\n" });
+});
+
+test.each(["backup ls --cluster", "backup prune --cluster --dry-run"])("`%s` uses the default target", async (line) => {
+  respond({ targets: [{ Name: "disk" }, { Name: "nas", Default: true }], snapshots: { Backups: [], Warnings: [] } });
+  expect(await run(line)).toMatchObject({ exitCode: 0 });
+  expect(JSON.stringify(stub.requests.at(-1))).toMatch(/target\W+nas/);
 });
 
 test("`backup run` waits for every replica, and exits with code 1 if any run fails", async () => {

@@ -5,6 +5,7 @@ import type { BackupStatus, BackupSummary, RunSummary } from "../../model/backup
 import { command, createUsageError } from "../command.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
 import { formatFlag, type Listing, printList } from "../template/list.ts";
+import { findDefaultTarget } from "./run.ts";
 import { formatRunTarget, printWarnings, runsPath } from "./wait.ts";
 
 const listUsage = "backup ls [OPTIONS] [SERVICE]";
@@ -23,17 +24,18 @@ export const list = command({
   ],
   next: "skein backup restore --backup ID SERVICE",
   flags: {
-    cluster: boolFlag("List the backups of the cluster state (requires --target)"),
-    target: stringFlag("Backup target to read from (default: the service's target)"),
+    cluster: boolFlag("List the backups of the cluster state"),
+    target: stringFlag("Backup target to read from (default: the service's target, or the default target)"),
     format: formatFlag("{{.ID}}"),
     quiet: boolFlag("Only display IDs", "q"),
   },
   arguments: { min: 0, max: 1 },
   run: async (context, values, [service]) => {
     const { api, terminal, now } = context;
-    const { cluster = false, target } = values;
-    if (cluster && (service !== undefined || target === undefined))
-      throw createUsageError("skein: specify either a service, or both --cluster and --target", listUsage, 1);
+    const { cluster = false } = values;
+    if (cluster && service !== undefined)
+      throw createUsageError("skein: specify either a service or --cluster", listUsage, 1);
+    const target = values.target ?? (cluster ? await findDefaultTarget(context) : undefined);
     if (cluster || service !== undefined) {
       const query = { service, target, cluster: cluster ? "true" : undefined, warnings: "true", points: "true" };
       const { Backups, Warnings } = await api.get("/skein/v1/backups/snapshots", query);

@@ -4,6 +4,7 @@ import type { RunRequest } from "../../model/backup/api.ts";
 import { type Context, command, createUsageError } from "../command.ts";
 import { confirmDataLoss, yesFlag } from "../confirm.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
+import { findDefaultTarget } from "./run.ts";
 import { formatRunTarget, printWarnings, runFlags, waitForRuns } from "./wait.ts";
 
 const usage = "backup prune [OPTIONS] [SERVICE]";
@@ -25,16 +26,17 @@ export const prune = command({
   flags: {
     "include-recent": boolFlag("Apply the retention policy to recent and manual backups too"),
     cluster: boolFlag("Remove backups of the cluster state"),
-    target: stringFlag("Backup target to use with --cluster"),
+    target: stringFlag("Backup target to use with --cluster (default: the default target)"),
     "dry-run": boolFlag("List the backups that would be removed, without removing them"),
     yes: yesFlag,
     ...runFlags,
   },
   arguments: { min: 0, max: 1 },
   run: async (context, values, [service]) => {
-    const { cluster = false, target } = values;
-    if (cluster === (service !== undefined) || cluster !== (target !== undefined))
-      throw createUsageError("skein: specify either a service, or both --cluster and --target", usage, 1);
+    const { cluster = false } = values;
+    if (cluster === (service !== undefined) || (!cluster && values.target !== undefined))
+      throw createUsageError("skein: specify either a service or --cluster", usage, 1);
+    const target = values.target ?? (cluster ? await findDefaultTarget(context) : undefined);
     const includesRecent = values["include-recent"] === true;
     if (values["dry-run"] === true) {
       const prune = includesRecent ? "recent" : "expired";

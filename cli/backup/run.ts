@@ -53,7 +53,7 @@ export const run = command({
   },
 });
 
-async function findDefaultTarget({ api }: Context): Promise<string> {
+export async function findDefaultTarget({ api }: Context): Promise<string> {
   const target = (await api.get("/skein/v1/backups/targets")).find(({ Default }) => Default);
   if (target === undefined) throw new CliError("the cluster has no default backup target: specify --target");
   return target.Name;
