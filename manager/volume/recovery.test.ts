@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { formatLostDataHint } from "./recovery.ts";
+import { requireRemovableCopy } from "./removal.ts";
 
 /** Moves the volume from m1 through the nodes, and runs the lines. */
 function moveThrough(nodes: string, lines: string): ScenarioRunner {
@@ -60,6 +61,15 @@ test("recommends a standby copy without a service only within its stack", () => 
     });
   expect(getHint("shop")).toMatch(/failover db --copy found.*older data on m1/);
   expect(getHint("blog")).not.toContain("failover");
+});
+
+test("names a removed node by its ID in the advice for its copy, because a new host may have its hostname", () => {
+  const { state } = moveThrough("w1 w2", "kill w1; noderm w1").world;
+  const copy = { ...state.volume("w1/data"), hostname: "w2" };
+  state.volume = () => copy;
+  expect(() => requireRemovableCopy(state, { name: "data", nodeId: "w1", force: false })).toThrow(
+    '"skein volume forget data --node w1"',
+  );
 });
 
 test("names the other old copy when only one of two volumes was switched back", () => {

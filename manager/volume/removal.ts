@@ -25,7 +25,8 @@ export function createRemovalError({ name, hostname }: Volume, cause: string): S
 
 function findRemovalProblem(view: View, copy: Volume, force: boolean): string | undefined {
   const { name, hostname, nodeId } = copy;
-  const forget = `"skein volume forget ${name} --node ${hostname}"`;
+  // A new host may have the hostname of a removed node, as after a rebuild of the cluster.
+  const forget = `"skein volume forget ${name} --node ${view.node(nodeId) === undefined ? nodeId : hostname}"`;
   const staging = copy.isStaging === true ? parseStagingName(name) : undefined;
   if (getReservation(copy) !== undefined || (staging !== undefined && !isLeftover(view, copy)))
     return "it is reserved for a move or a failover: retry when that has ended";
