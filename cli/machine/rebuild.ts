@@ -36,7 +36,10 @@ export async function restoreState(
   if (Autolock) session.log("Autolock is on. Run `skein swarm unlock-key`, and store the key.");
 }
 
-/** Restores the data of all replicas on the nodes that have joined. Throws if any data is still missing. */
+/**
+ * Restores the data of all replicas on the nodes that have joined. Throws if any data is still missing, or if a resumed
+ * service has no image.
+ */
 export async function finishRebuild(session: Session, cluster: NodeApi, request: RebuildRequest): Promise<void> {
   const { PreviousNodes } = await readRebuildStatus(cluster);
   const listPrevious = async () => (await listNodes(cluster)).filter(({ ID }) => PreviousNodes.includes(ID));
@@ -54,6 +57,7 @@ export async function finishRebuild(session: Session, cluster: NodeApi, request:
     successors.set(lost.ID, node.ID);
     await inheritLabels(cluster, node, lost);
   }
+  // A dump needs its service's image, so this warning must come before the data is restored.
   const { MissingImages } = await readRebuildStatus(cluster);
   if (MissingImages.length > 0)
     session.log(
@@ -92,6 +96,7 @@ async function inheritLabels(cluster: NodeApi, node: Node, lost: Node): Promise<
 
 async function resume(session: Session, cluster: NodeApi): Promise<void> {
   const { Originals } = await cluster.get("/skein/v1/managers");
+  const { MissingImages } = await readRebuildStatus(cluster);
   const running = Originals.filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
   if (running.length > 0)
     throw new CliError(
@@ -99,4 +104,9 @@ async function resume(session: Session, cluster: NodeApi): Promise<void> {
     );
   await cluster.post("/skein/v1/resume");
   session.log("All backed-up data is restored. The services are starting, and backups have resumed.");
+  if (MissingImages.length > 0)
+    throw new CliError(
+      `The cluster is rebuilt, but these services are down, because backups do not contain their images: ${MissingImages.join(", ")}\nRun \`skein stack deploy\` for their stacks, or \`skein image push\` for their images. Then run \`skein doctor\`.`,
+      2,
+    );
 }

@@ -120,11 +120,11 @@ test("gets every row and upload back on three new servers with one command", asy
     await command.waitForOutput(pattern, 600_000);
     return ((performance.now() - startedAt) / 1_000).toFixed(0);
   };
-  const steps = [/Restored the cluster state/, /The current context/, /data is restored/, /cluster is ready/];
+  const steps = [/Restored the cluster state/, /The current context/, /data is restored/, /cluster is rebuilt/];
   const [state, joined, restored, ready] = await Promise.all(steps.map(getSeconds));
   console.log(`$ ${line}\n${command.output}`);
-  expect(await command.exitCode).toBe(0);
-  expect(command.output).toContain("shop_web, shop_worker cannot start yet");
+  expect(await command.exitCode).toBe(2);
+  expect(command.output).toContain("backups do not contain their images: shop_web, shop_worker");
   console.log(
     `Skein installed and cluster state restored after ${state} s, hosts joined after ${joined} s, data restored after ${restored} s, command finished after ${ready} s`,
   );
