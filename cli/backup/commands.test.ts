@@ -92,6 +92,19 @@ test.each(["backup ls --cluster", "backup prune --cluster --dry-run"])("`%s` use
   expect(JSON.stringify(stub.requests.at(-1))).toMatch(/target\W+nas/);
 });
 
+test.each([
+  ["service recover --from-backup", true],
+  ["service recover --from-backup --node w2", false],
+  ["backup restore", false],
+])("`%s` for a stack says whether the planned nodes can change", async (command, canChange) => {
+  const services = ["db", "web"].map((Name) => ({ Spec: { Name, Mode: { Replicated: {} } } }));
+  const planned = { Runs: [], Plan, Warnings: [] };
+  const snapshots = { Backups: [backup] };
+  respond({ services, "services/shop": { Spec: {} }, backups: [], snapshots, recover: planned, restore: planned });
+  const { exitCode, stdout } = await run(`${command} --dry-run shop`);
+  expect([exitCode, stdout.includes("may use another node")]).toEqual([0, canChange]);
+});
+
 test("`backup run` waits for every replica, and exits with code 1 if any run fails", async () => {
   const common = { Kind: "backup", Service: "db" };
   respond({

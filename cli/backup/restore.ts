@@ -143,6 +143,12 @@ async function restoreStack(context: Context, stack: Stack, subject: Restore, va
   const needed = orderRestores(plans, action);
   for (const { service, plan } of needed)
     printPlan(context, `${service}.${plan.Backup.Slot}:\n${formatPlan(plan)}\n`, values);
+  if (action === "recover" && needed.length > 1 && subject.request.Node === undefined)
+    printPlan(
+      context,
+      "Each recovery after the first may use another node, because the load will have changed.\n",
+      values,
+    );
   if (values["dry-run"] === true) return exitCode;
   const unattendedError = `the restore replaces the data of stack ${stack.name}: to accept that, add --yes`;
   await confirmDataLoss(context, { yes: values.yes, ...(action === "restore" && { unattendedError }) });
