@@ -150,7 +150,7 @@ function formatSpareCopyHint(view: View, lost: LostData, spare: SpareCopy): stri
   const command = formatUseSpareCopy(view, lost, spare);
   return getOldCopy(first)?.why === "failed-move"
     ? `use ${describeMovedCopy(first)} with ${command}`
-    : `return to the older data on ${first.hostname}, from ${new Date(spare.dataAt).toISOString()}, with ${command}`;
+    : `return to the older data on ${first.hostname}, from before ${new Date(spare.dataAt).toISOString()}, with ${command}`;
 }
 
 /** A backup of unknown age comes last. It may not exist, or may be from before the service was created. */
