@@ -95,10 +95,13 @@ function mountsCopy(view: View, task: Task, copy: Volume): boolean {
   );
 }
 
-/** Returns the assigned, non-terminated tasks that mount this copy of a volume. */
-export function findMountingTasks(view: View, copy: Volume): readonly Task[] {
-  const tasks = [...view.tasksOfNode(copy.nodeId)];
-  return tasks.filter((task) => isAssigned(task) && !isTerminal(task) && mountsCopy(view, task, copy));
+/** Returns the assigned, non-terminated tasks that mount this copy of a volume. `tasks` narrows the search. */
+export function findMountingTasks(
+  view: View,
+  copy: Volume,
+  tasks: Iterable<Task> = view.tasksOfNode(copy.nodeId),
+): readonly Task[] {
+  return [...tasks].filter((task) => isAssigned(task) && !isTerminal(task) && mountsCopy(view, task, copy));
 }
 
 /**

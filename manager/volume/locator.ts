@@ -400,9 +400,11 @@ export class VolumeLocator {
   #awaitRemovedService(copies: readonly Volume[]): VolumeLocation | undefined {
     for (const copy of copies) {
       if (this.#view.node(copy.nodeId)?.status.state === "down") continue;
-      const task = findMountingTasks(this.#view, copy).find(({ serviceId }) => {
+      // Comparing mounts is slow, and a node rarely has tasks of a removed service.
+      const removedTasks = [...this.#view.tasksOfNode(copy.nodeId)].filter(({ serviceId }) => {
         return serviceId !== this.#service.id && this.#view.service(serviceId)?.removedAt !== undefined;
       });
+      const [task] = findMountingTasks(this.#view, copy, removedTasks);
       if (task === undefined) continue;
       const reason = `waiting for the removed service ${task.serviceName} to release volume ${copy.name} on ${copy.hostname}`;
       return { kind: "wait", reason, isBrief: true };

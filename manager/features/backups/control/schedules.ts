@@ -30,6 +30,11 @@ interface ScheduleSubject {
   readonly keep: string | undefined;
 }
 
+interface ScheduleContext extends RunContext {
+  /** The next due time of each cron schedule. Computing it is slow, and most services share the default schedules. */
+  readonly nextRuns: Map<string, Instant | undefined>;
+}
+
 /**
  * Keeps one stored schedule for each service that has backups, and one for each backup target that receives backups of
  * the cluster state. Queues the runs that are due, and returns the next due time.
@@ -39,9 +44,10 @@ export function advanceSchedules(draft: Draft, context: RunContext): Instant {
     listScheduleSubjects(draft).map((each) => [getScheduleId(each.service?.id, each.target), each]),
   );
   for (const { id } of [...draft.all("backupSchedule")]) if (!subjects.has(id)) draft.drop("backupSchedule", id);
+  const scheduleContext: ScheduleContext = { ...context, nextRuns: new Map() };
   let wakeAt = never;
   for (const [id, subject] of subjects) {
-    const schedule = advanceSchedule(draft, id, subject, context);
+    const schedule = advanceSchedule(draft, id, subject, scheduleContext);
     if (!isSame(schedule, draft.backupSchedule(id))) draft.put("backupSchedule", schedule);
     // Ignore due times in the past, which occur only in suspended schedules. No timer is needed for them, because
     // resuming the schedules wakes the backup controller.
@@ -121,9 +127,9 @@ function hasManualClusterBackups(draft: Draft, target: string): boolean {
   return listUnfinishedRuns(draft).some((run) => run.target === target && run.service === undefined);
 }
 
-function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, context: RunContext): BackupSchedule {
+function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, context: ScheduleContext): BackupSchedule {
   const { target, service, keep } = subject;
-  const { now } = context;
+  const { now, nextRuns } = context;
   const stored = draft.backupSchedule(id);
   const stack = getRunSubject(target, service).service?.stack;
   // Discard the recorded results if the target or the stack has changed, because they describe another repository.
@@ -145,7 +151,8 @@ function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, con
     // Queue a single catch-up run, regardless of how many runs were missed.
     if (before <= now) queueScheduledRuns(draft, { ...subject, kind, known }, context);
     // Always recompute the due time. If the clock was set back, a stored due time would delay the backups.
-    const at = getNextRun(schedule, now);
+    const at = nextRuns.get(cron) ?? getNextRun(schedule, now);
+    nextRuns.set(cron, at);
     return at === undefined ? [] : [[kind, { cron, at }] as const];
   });
   return {

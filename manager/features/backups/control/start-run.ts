@@ -18,7 +18,7 @@ import { listBackupSlots, planLoadJob } from "../primary.ts";
 import { planRestoreJob } from "../restore-plan.ts";
 import { findBackupCopy } from "../standby-source.ts";
 import { listEarlierVersions } from "../task-version.ts";
-import { assignJob, listUnfinishedRuns, type RunContext } from "./runs.ts";
+import { assignJob, type RunContext } from "./runs.ts";
 import { findOperationObstacle } from "./slot-lock.ts";
 
 export interface AdvanceContext extends RunContext {
@@ -55,13 +55,14 @@ export function isObsolete(view: View, run: BackupRun): boolean {
   return run.kind !== "verify" && findBackupTarget(view, service.spec) !== run.target;
 }
 
-/** Returns the run that must end before this run can start. */
+/** Returns the oldest run that must end before this run can start. */
 export function findBlockingRun(draft: Draft, run: BackupRun): BackupRun | undefined {
-  return listUnfinishedRuns(draft).find((other) => {
+  const blockingRuns = draft.find("backupRun", "state", "unfinished").filter((other) => {
     if (other.id === run.id || other.previousBackupId === run.id) return false;
     if (other.id === run.previousBackupId) return true;
     return (other.state === "running" || getPriority(other) > getPriority(run)) && areConflicting(run, other);
   });
+  return blockingRuns.sort((left, right) => left.number - right.number)[0];
 }
 
 /** A service is unavailable while a backup keeps it stopped, and usually also until its restore ends. */
