@@ -133,7 +133,7 @@ function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, con
   const stored = draft.backupSchedule(id);
   const stack = getRunSubject(target, service).service?.stack;
   // Discard the recorded results if the target or the stack has changed, because they describe another repository.
-  const known = stored?.target === target && stored.stack === stack ? stored.slots : {};
+  const { slots: known = {}, missing } = stored?.target === target && stored.stack === stack ? stored : {};
   // A new retention policy normally applies after the next backup. If the target is full, that backup never succeeds.
   if (stored !== undefined && keep !== undefined && keep !== stored.keep && hasFailingBackups(draft, target))
     queuePruning(draft, getRunSubject(target, service), context);
@@ -162,6 +162,7 @@ function advanceSchedule(draft: Draft, id: string, subject: ScheduleSubject, con
     ...(stack !== undefined && { stack }),
     due: Object.fromEntries(due),
     slots,
+    ...(missing && { missing }),
     ...(keep !== undefined && { keep }),
     requiresAllData: stored?.requiresAllData ?? true,
   };
