@@ -30,6 +30,7 @@ import { countProcesses } from "./processes.ts";
 import { readsPerSecond } from "./reads.ts";
 import { compareStackDeploys, measureStackScaling } from "./stack-deploy.ts";
 import { swarmComparisons } from "./swarm-comparison.ts";
+import { measureCommandGrowth } from "./tenfold/commands.ts";
 import { throughput } from "./throughput.ts";
 import { timeToRunning } from "./time-to-running.ts";
 import { volumeMoves } from "./volumes.ts";
@@ -37,7 +38,7 @@ import { volumeMoves } from "./volumes.ts";
 /*
  * `npm run bench` measures the results in docs/internals/benchmarks.md on a lab of three managers and two workers.
  * Absolute values depend on the host, so only ratios within a run are meaningful. There are no pass or fail thresholds.
- * Arguments select benchmarks by name: `-- loss`, `-- daily`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm and
+ * Arguments select benchmarks by name: `-- loss`, `-- daily`, `-- tenfold`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm and
  * other proxies also accept `rounds=5`. `commit=ID` adds the proxy of an earlier commit to "ingress: requests".
  * `-- failures [SCENARIO…] [only=skein|swarm]` runs the failure scenarios instead, which create their own labs.
  * `-- one-server [CASE…]` compares a single server with plain containers.
@@ -74,6 +75,7 @@ const skeinBenchmarks: Benchmarks = [
   ["daily: streams", engineStreams],
   ["daily: logs", logReads()],
   ["daily: backups", measureBackups],
+  ["tenfold: commands", measureCommandGrowth],
   ["leader loss", leaderLoss],
   ["worker loss", workerLoss],
   ["programs", countProcesses],
@@ -94,15 +96,17 @@ const comparisonBenchmarks: Benchmarks = [
 ];
 /** The reference for a volume move is rsync, so this part of `-- swarm` runs last, without the Docker Swarm lab. */
 const finalBenchmarks: Benchmarks = [["swarm: volumes", volumeMoves(words)]];
-/** Each of these benchmarks creates its own lab. */
-const deployBenchmarks: Benchmarks = [
+/** Each of these benchmarks creates its own cluster. */
+const separateBenchmarks: Benchmarks = [
+  // Loaded on demand, because the manager's code would enlarge the heap of the other benchmarks' clients.
+  ["tenfold: manager", async (report) => (await import("./tenfold/manager.ts")).measureManagerGrowth(report)],
   ["daily: deploys", () => compareDeploys(images)],
   ["daily: builders", () => compareBuilders(images)],
 ];
 const sharedLabBenchmarks: Benchmarks = [...skeinBenchmarks, ...comparisonBenchmarks, ...finalBenchmarks];
 if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a positive integer, for example rounds=3");
 for (const arg of selected) {
-  const names = [...sharedLabBenchmarks, ...deployBenchmarks].map(([name]) => name);
+  const names = [...sharedLabBenchmarks, ...separateBenchmarks].map(([name]) => name);
   if (!names.some((name) => name.includes(arg)))
     exitWithError(
       `no benchmark name contains "${arg}"; available: ${names.join("; ")}; failures; one-server; database`,
@@ -125,7 +129,7 @@ else if (!(await runFailures(failureRuns, images, steps))) process.exitCode = 1;
 
 async function runSelected(): Promise<void> {
   const rows = sharedLabBenchmarks.some(isBenchmarkSelected) ? await runInSharedLab().finally(downAll) : [];
-  print([...rows, ...(await runAll(deployBenchmarks.filter(isBenchmarkSelected)))]);
+  print([...rows, ...(await runAll(separateBenchmarks.filter(isBenchmarkSelected)))]);
 }
 
 async function runInSharedLab(): Promise<readonly Row[]> {

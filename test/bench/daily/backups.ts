@@ -159,7 +159,7 @@ async function waitForContainer(service: string): Promise<void> {
   });
 }
 
-function writeFiles(volume: string, { files, fileBytes }: DataSet): void {
+export function writeFiles(volume: string, { files, fileBytes }: DataSet): void {
   for (let index = 0; index < files; index += 1) {
     const directory = `${volume}/${Math.floor(index / 1_000)}`;
     if (index % 1_000 === 0) mkdirSync(directory);
