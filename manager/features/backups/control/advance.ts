@@ -63,7 +63,7 @@ function tryStartRun(draft: Draft, run: BackupRun, context: AdvanceContext): Ins
   if (error !== undefined) return end(draft, run, now, error);
   const blockingRun = findBlockingRun(draft, run);
   if (blockingRun !== undefined)
-    return markRunWaiting(draft, run, `${blockingRun.kind} ${blockingRun.id} has not finished yet`, now);
+    return markRunWaiting(draft, run, `${blockingRun.kind} ${blockingRun.id} must finish first`, now);
   const node = selectNode(draft, run, leaderId);
   const busyUntil = typeof node === "string" ? findBusyUntil(draft, run, node, now) : undefined;
   if (busyUntil !== undefined)
