@@ -118,7 +118,12 @@ class Commands {
       times.push(await measureSeconds(() => this.#skein(command)));
       plainTimes.push(await measureSeconds(() => run([...this.#clients.engine, ...plainArgs])));
     }
-    this.#add(what, quantile(times, 0.5), `docker ${plainArgs[0]}`, quantile(plainTimes, 0.5));
+    this.#add(
+      what,
+      quantile(times, 0.5),
+      `docker ${/^(system )?\S+/.exec(plainCommand)?.[0]}`,
+      quantile(plainTimes, 0.5),
+    );
   }
 
   #add(what: string, seconds: number, tool: string, plainSeconds: number): void {
