@@ -2,7 +2,6 @@ import { Agent, type ClientRequest, type IncomingHttpHeaders, type IncomingMessa
 import { minEngineApiMinor, negotiateMinorVersion } from "../docker/api-version.ts";
 import { EngineError, type EngineFailure, retryableDriverError } from "../docker/error.ts";
 import { getErrorMessage } from "../error.ts";
-import { ChunkJoiningSocket } from "./chunk-joiner.ts";
 
 /** Idle timeouts for requests. When a timeout expires, the engine is considered unavailable. */
 export interface IdleTimeouts {
@@ -117,9 +116,7 @@ export class DockerHttp {
     const options = {
       socketPath: this.#socketPath,
       // Each long-lived stream gets a dedicated connection. All other calls share a pool.
-      ...(isLongLived
-        ? { createConnection: () => new ChunkJoiningSocket().connect(this.#socketPath) }
-        : { agent: this.#agent }),
+      agent: isLongLived ? false : this.#agent,
       method,
       path: `${prefix}${path}${query === undefined ? "" : `?${new URLSearchParams(query)}`}`,
       headers: {
