@@ -11,6 +11,7 @@ function run(durationMs: number, link: Link, nodeCount = 1) {
   const changes: [number, number | "lossy"][] = [];
   const responses: { nodeIndex: number; sequence: number; at: number }[] = [];
   let probes = 0;
+  let lossyAt: number | undefined;
   for (let now = 0; now < durationMs; now = tracker.wakeAt) {
     for (const { nodeIndex, sequence } of responses.splice(0, responses.findLastIndex(({ at }) => at <= now) + 1))
       tracker.recordResponse(nodeIndex, sequence);
@@ -19,10 +20,11 @@ function run(durationMs: number, link: Link, nodeCount = 1) {
       const delayMs = link(now);
       if (delayMs !== undefined) responses.push({ ...probe, at: now + delayMs });
     }
+    if (tracker.lossy.includes(1)) lossyAt ??= now;
     const state = tracker.silent.get(1) ?? (tracker.lossy.includes(1) ? "lossy" : 0);
     if (state !== (changes.at(-1)?.[1] ?? 0)) changes.push([now, state]);
   }
-  return { changes, probes };
+  return { changes, probes, lossyAt };
 }
 
 function loseRandomly(rate: number, untilMs = Number.POSITIVE_INFINITY, seed = 1): Link {
@@ -71,6 +73,15 @@ test("reports a link that is down for eight of twelve seconds at its second outa
   const lossyTimes = changes.filter(([, state]) => state === "lossy").map(([at]) => at);
   expect(lossyTimes[0]).toBeLessThan(22_000);
   expect(changes.at(-1)).toEqual([expect.toSatisfy((at) => at > 96_000 && at < 105_000), 0]);
+});
+
+test("reports a flapping link within four seconds of the start of its second outage, wherever that falls between two probes", () => {
+  for (let startMs = 10_000; startMs < 12_000; startMs += 100) {
+    const link: Link = (now) => (now >= startMs && (now - startMs) % 12_000 < 8_000 ? undefined : 1);
+    const lossyAfterMs = (run(40_000, link).lossyAt ?? 0) - startMs;
+    expect(lossyAfterMs).toBeGreaterThan(12_000);
+    expect(lossyAfterMs).toBeLessThanOrEqual(16_000);
+  }
 });
 
 test.each<[string, Link]>([

@@ -92,6 +92,7 @@ export const partialFaults: readonly Case[] = [
   ),
   // These faults come last, because Raft's adaptive timeouts slow down elections for minutes afterwards.
   defineFault("flapping-link", flap),
+  defineFault("flapping-leader", flap, { prepare: makeLeader }),
   defineFault("packet-loss", ({ lab }, host) => lab.drop(host, 30).then(() => setTimeout(faultMs)), {
     repair: ({ lab }, [host = ""]) => lab.drop(host, 0),
   }),
