@@ -10,6 +10,7 @@ import { requestReadBacks } from "./control/damage.ts";
 import { dropUnfinishedRuns } from "./control/runs.ts";
 import { rejectUnknownTarget } from "./control/targets.ts";
 import { createBackupController } from "./io/backup-controller.ts";
+import { createListingController } from "./io/listing-controller.ts";
 import { describeMissingPause, listPauseWarnings } from "./pause-warning.ts";
 
 /** A node may read restore points only while it runs a job that restores one of them. */
@@ -24,7 +25,7 @@ const authorizeHistory: ChannelAuthorizer = (view, { from, to, body }) => {
 export const managerFeature: ManagerFeature = {
   channels: { [historyChannel]: authorizeHistory },
   commands,
-  createControllers: (port) => [createBackupController(port)],
+  createControllers: (port) => [createBackupController(port), createListingController(port)],
   checkService: (draft, spec, check) => {
     const { service } = check;
     rejectNewRisk(describeMissingPause, spec, check);
