@@ -285,14 +285,14 @@ describe("the deployer's other actions", () => {
     await waitForResponse(shop.port, "welcome second-password");
   });
 
-  test("rolls back to the first revision", async () => {
+  test("rolls back to the first revision, and keeps the rotated secret", async () => {
     const before = await listContainers("shop_web");
     await deployer.show("/services/shop_web/history");
     const first = deployer.page.getByRole("listitem").filter({ has: deployer.page.getByText(/^Revision 1$/) });
     await deployer.press("Roll back to this revision", first);
     await deployer.submit();
     await waitForReplacement("shop_web", before);
-    await waitForResponse(shop.port, "hello first-password");
+    await waitForResponse(shop.port, "hello second-password");
   });
 
   test("rolls back one canary update, and promotes another", async () => {
@@ -327,7 +327,7 @@ describe("the deployer's other actions", () => {
     await deployer.confirmAction("Promote", "skein service promote shop_web");
     await waitForReplacement("shop_web", before);
     await waitForUpdate("shop_web", "completed");
-    await waitForResponse(shop.port, "bonjour first-password");
+    await waitForResponse(shop.port, "bonjour second-password");
   });
 
   test("runs a job", async () => {
