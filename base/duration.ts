@@ -1,5 +1,5 @@
 import { nanosPerMs } from "./clock.ts";
-import { limits } from "./limit.ts";
+import { parserLimits } from "./parser-limits.ts";
 
 /** Nanoseconds per duration unit. */
 export const nanosPerUnit: Readonly<Record<string, number>> = {
@@ -17,7 +17,7 @@ export const nanosPerUnit: Readonly<Record<string, number>> = {
  * overflows Go's time.Duration.
  */
 export function parseDurationNanos(text: string): number | undefined {
-  if (text.length > limits.quantityLengthMax) return undefined;
+  if (text.length > parserLimits.quantityLengthMax) return undefined;
   const body = text.startsWith("-") || text.startsWith("+") ? text.slice(1) : text;
   if (body === "0") return 0;
   if (!durationRegex.test(body)) return undefined;

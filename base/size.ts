@@ -1,4 +1,4 @@
-import { limits } from "./limit.ts";
+import { parserLimits } from "./parser-limits.ts";
 
 const exponentByUnit: Readonly<Record<string, number>> = { "": 0, b: 0, k: 1, m: 2, g: 3, t: 4, p: 5 };
 
@@ -7,7 +7,7 @@ const exponentByUnit: Readonly<Record<string, number>> = { "": 0, b: 0, k: 1, m:
  * 2^63.
  */
 export function parseSize(text: string): number | undefined {
-  if (text.length > limits.quantityLengthMax) return undefined;
+  if (text.length > parserLimits.quantityLengthMax) return undefined;
   const [, count, unit] = /^(\d+(?:\.\d+)?) ?([kmgtp]?)(?:i?b)?$/i.exec(text.trim()) ?? [];
   const power = exponentByUnit[(unit ?? "").toLowerCase()];
   if (count === undefined || power === undefined) return undefined;

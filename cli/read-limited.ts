@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync } from "node:fs";
-import { limits } from "../base/limit.ts";
 import { CliError } from "../client/error.ts";
+import { limits } from "../model/shared/limit.ts";
 
 const chunkBytes = 64 * 1024;
 

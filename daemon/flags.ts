@@ -1,8 +1,8 @@
 import { isIP } from "node:net";
 import { parseArgs } from "node:util";
-import { badRequest } from "../base/error.ts";
 import { version } from "../base/version.ts";
 import { splitHostPort } from "../model/network/host-port.ts";
+import { badRequest } from "../model/shared/error.ts";
 import { parseRemoteSettings, type RemoteFlags, type RemoteSettings } from "../node/api/remote-settings.ts";
 import { type LogLevel, logLevels } from "../node/log.ts";
 

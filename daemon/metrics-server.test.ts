@@ -2,9 +2,9 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import hooks from "node:perf_hooks";
 import { afterEach, expect, test, vi } from "vitest";
-import { asId } from "../base/id.ts";
 import { FakeManager, sample } from "../manager/api/test/fake-manager.ts";
 import { FakeNode } from "../manager/api/test/fake-node.ts";
+import { asId } from "../model/shared/id.ts";
 import { serveMetrics } from "./metrics-server.ts";
 
 const cleanups: (() => Promise<unknown>)[] = [];

@@ -1,8 +1,9 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import { getErrorMessage, SkeinError } from "../base/error.ts";
+import { getErrorMessage } from "../base/error.ts";
 import type { NodeBackend } from "../manager/api/backend.ts";
 import { splitHostPort } from "../model/network/host-port.ts";
+import { SkeinError } from "../model/shared/error.ts";
 
 /** Serves `GET /metrics` at an address such as "127.0.0.1:9324". Throws UNAVAILABLE if it cannot listen there. */
 export async function serveMetrics(address: string, node: NodeBackend, version: string): Promise<Server> {

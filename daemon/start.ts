@@ -1,10 +1,11 @@
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
-import { getErrorMessage, SkeinError } from "../base/error.ts";
+import { getErrorMessage } from "../base/error.ts";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { version } from "../base/version.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
 import type { NodeDescription } from "../model/node/node.ts";
+import { SkeinError } from "../model/shared/error.ts";
 import { formatHostUrl, getExtraSocketPaths } from "../node/api/hosts.ts";
 import { createLocalAuthenticator } from "../node/api/local-authenticator.ts";
 import { buildRemoteApiLabel } from "../node/api/remote-label.ts";

@@ -1,10 +1,10 @@
-import { SkeinError } from "../base/error.ts";
-import { contains, parseAddress, parseSubnet, stripPrefixLength } from "../base/ip/ipv4.ts";
 import { attachmentLabel, defaultRouteOption } from "../model/labels/attachment.ts";
 import { takeoverLabel } from "../model/labels/takeover.ts";
 import { getExtraSubnets, getIpv4Pools } from "../model/network/addressing.ts";
 import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../model/network/container-networking.ts";
 import { getVni } from "../model/network/encryption.ts";
+import { SkeinError } from "../model/shared/error.ts";
+import { contains, parseAddress, parseSubnet, stripPrefixLength } from "../model/shared/ipv4.ts";
 import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/task/assignment.ts";
 import type { NetworkAttachment } from "../model/task/task.ts";
 import { getStackLinks } from "./dns/stack-scope.ts";

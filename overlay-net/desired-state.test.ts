@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { SkeinError } from "../base/error.ts";
-import { asId } from "../base/id.ts";
+import { SkeinError } from "../model/shared/error.ts";
+import { asId } from "../model/shared/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../model/task/assignment.ts";
 import { getContainerNetworking } from "./container-networking.ts";
 import { computeDesiredState, type DesiredDataPlane } from "./desired-state.ts";

@@ -1,9 +1,9 @@
 import { omit } from "../base/collections.ts";
-import type { NetworkId, TaskId } from "../base/id.ts";
 import { getFamily } from "../base/ip/address.ts";
-import { stripPrefixLength } from "../base/ip/ipv4.ts";
 import type { NetworkAddressing } from "../model/network/addressing.ts";
 import { getVni, isClusterEncrypted, isEncrypted } from "../model/network/encryption.ts";
+import type { NetworkId, TaskId } from "../model/shared/id.ts";
+import { stripPrefixLength } from "../model/shared/ipv4.ts";
 import type {
   AssignmentItem,
   Assignments,

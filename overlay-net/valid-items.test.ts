@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
+import { asId } from "../model/shared/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type PeerItem } from "../model/task/assignment.ts";
 import { computeDesiredState } from "./desired-state.ts";
 import { getOverlayPeers, overlayLinks, planOverlaySetup } from "./links/overlay.ts";

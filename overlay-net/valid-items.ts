@@ -1,7 +1,8 @@
-import { getErrorMessage, invalid } from "../base/error.ts";
+import { getErrorMessage } from "../base/error.ts";
 import { getFamily, type IpFamily } from "../base/ip/address.ts";
-import { parseSubnet } from "../base/ip/ipv4.ts";
 import { getVni, isWireguardKey } from "../model/network/encryption.ts";
+import { invalid } from "../model/shared/error.ts";
+import { parseSubnet } from "../model/shared/ipv4.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type NamedTask } from "../model/task/assignment.ts";
 import { mtuOption } from "./container-networking.ts";
 import { createIpv6Mapper } from "./ipam/dual-stack.ts";

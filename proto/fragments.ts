@@ -1,4 +1,4 @@
-import { SkeinError } from "../base/error.ts";
+import { SkeinError } from "../model/shared/error.ts";
 import type { skein } from "./gen/skein.js";
 
 type Fragment = skein.v1.Fragment.$Properties;

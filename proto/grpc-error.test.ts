@@ -1,6 +1,6 @@
 import * as grpc from "@grpc/grpc-js";
 import { expect, test } from "vitest";
-import { SkeinError } from "../base/error.ts";
+import { SkeinError } from "../model/shared/error.ts";
 import { fromServiceError, getRedirect, NotLeaderError, toServiceError } from "./grpc-error.ts";
 
 test("returns the correct error to each call when several calls share one error object", () => {

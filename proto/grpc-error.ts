@@ -1,6 +1,7 @@
 import * as grpc from "@grpc/grpc-js";
-import { type ErrorCode, type ErrorDetails, errorDefinitions, getErrorMessage, SkeinError } from "../base/error.ts";
-import { limits } from "../base/limit.ts";
+import { getErrorMessage } from "../base/error.ts";
+import { type ErrorCode, type ErrorDetails, errorDefinitions, SkeinError } from "../model/shared/error.ts";
+import { limits } from "../model/shared/limit.ts";
 
 const errorCodeMetadataKey = "skein-code";
 const leaderAddressMetadataKey = "leader-address";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
+import { asId } from "../model/shared/id.ts";
 import { countUnmetPreferences, getReservedFraction } from "./affinity.ts";
 import { Host } from "./host.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";

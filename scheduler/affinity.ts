@@ -1,4 +1,4 @@
-import type { NodeId } from "../base/id.ts";
+import type { NodeId } from "../model/shared/id.ts";
 import type { Host } from "./host.ts";
 
 /** Counts another service's live, assigned tasks per node. */

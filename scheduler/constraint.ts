@@ -1,8 +1,8 @@
-import { SkeinError } from "../base/error.ts";
 import { type IpRange, isInRange, parseIpRange } from "../base/ip/range.ts";
 import type { Labels } from "../model/cluster/meta.ts";
 import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
+import { SkeinError } from "../model/shared/error.ts";
 import { getNodeQuarantineReason } from "./placeholder-node.ts";
 
 /** A placement constraint: `key == value` or `key != value`. */

@@ -1,10 +1,10 @@
-import type { NodeId } from "../base/id.ts";
 import { findDataPathFault, findUnmetRequirements, type NetworkRequirement } from "../model/network/requirements.ts";
 import { conditionKinds, conditionRules, getConditions, getEffects } from "../model/node/condition.ts";
 import { formatCause } from "../model/node/condition-message.ts";
 import type { Node } from "../model/node/node.ts";
 import { describeUnsupportedWork, hasOlderVersion, writerCheck } from "../model/node/version.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
+import type { NodeId } from "../model/shared/id.ts";
 import type { FilterName } from "../model/task/task.ts";
 import type { AffinityRules } from "./affinity.ts";
 import { type Constraint, satisfiesConstraints } from "./constraint.ts";

@@ -1,6 +1,6 @@
 import { Heap } from "../base/heap.ts";
-import type { NodeId } from "../base/id.ts";
 import type { Node } from "../model/node/node.ts";
+import type { NodeId } from "../model/shared/id.ts";
 import type { Task } from "../model/task/task.ts";
 import { Host } from "./host.ts";
 import { Load } from "./load.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
 import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
+import { asId } from "../model/shared/id.ts";
 import { getRemainingCapacity } from "./capacity.ts";
 import { findRejectingFilter, getRejectionReasons } from "./filter.ts";
 import { getFreeResources, isPortTaken } from "./free-resources.ts";

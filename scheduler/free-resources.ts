@@ -1,4 +1,4 @@
-import type { NodeId } from "../base/id.ts";
+import type { NodeId } from "../model/shared/id.ts";
 import { countGenericResources, getResourceNames } from "./generic-resources.ts";
 import type { Host } from "./host.ts";
 import type { Demand } from "./load.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
 import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
+import { asId } from "../model/shared/id.ts";
 import type { Task } from "../model/task/task.ts";
 import { Fleet } from "./fleet.ts";
 import { buildRequirements, place as placing } from "./place.ts";

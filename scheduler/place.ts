@@ -1,8 +1,8 @@
 import type { Instant } from "../base/clock.ts";
-import type { NodeId } from "../base/id.ts";
 import type { NetworkRequirement } from "../model/network/requirements.ts";
 import { isAvoided } from "../model/node/condition.ts";
 import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
+import type { NodeId } from "../model/shared/id.ts";
 import { isLive, type Task } from "../model/task/task.ts";
 import { type AffinityRules, countUnmetPreferences } from "./affinity.ts";
 import { getConstraints } from "./constraint.ts";

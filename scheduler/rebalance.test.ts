@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { asId, type NodeId } from "../base/id.ts";
 import type { Node } from "../model/node/node.ts";
 import type { Move } from "../model/service/rebalance.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
+import { asId, type NodeId } from "../model/shared/id.ts";
 import type { Task } from "../model/task/task.ts";
 import { getRemainingCapacity } from "./capacity.ts";
 import { findRejectingFilter } from "./filter.ts";

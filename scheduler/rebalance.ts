@@ -1,7 +1,7 @@
 import { addToCount } from "../base/collections.ts";
-import type { NodeId } from "../base/id.ts";
 import { getConditions } from "../model/node/condition.ts";
 import type { Move } from "../model/service/rebalance.ts";
+import type { NodeId } from "../model/shared/id.ts";
 import type { Task } from "../model/task/task.ts";
 import { getRemainingCapacity } from "./capacity.ts";
 import { getAttributeReader } from "./constraint.ts";

@@ -1,6 +1,6 @@
 import type { Instant } from "../base/clock.ts";
 import { addToCount } from "../base/collections.ts";
-import type { NodeId, TaskId } from "../base/id.ts";
+import type { NodeId, TaskId } from "../model/shared/id.ts";
 import { isCommand } from "../model/task/role.ts";
 import { isStartFailure } from "../model/task/start-failure.ts";
 import { hasFailed, isAssigned, isAvailable, isLive, type Task } from "../model/task/task.ts";

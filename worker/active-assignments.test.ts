@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
+import { asId } from "../model/shared/id.ts";
 import type { AssignmentItem } from "../model/task/assignment.ts";
 import { changesTraffic, getActiveAssignments } from "./active-assignments.ts";
 import type { LocalReport } from "./local-restart.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
+import { asId } from "../model/shared/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../model/task/assignment.ts";
 import { type AssignmentPart, AssignmentReader } from "./assignment-set.ts";
 import { sampleTask } from "./test/sample.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
 import type { Check } from "../model/labels/checks.ts";
+import { asId } from "../model/shared/id.ts";
 import { applyProbe, type CheckState, createCheckState, getProbeDelay, type ProbeResult } from "./checks.ts";
 import { getNextStep, type TaskContext } from "./step.ts";
 import { sampleContainer, sampleTask } from "./test/sample.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
+import { asId } from "../model/shared/id.ts";
 import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../model/task/assignment.ts";
 import { getItemKey } from "../model/task/assignment.ts";
 import { renderContent } from "./file-content.ts";

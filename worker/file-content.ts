@@ -1,5 +1,5 @@
-import { invalid, SkeinError } from "../base/error.ts";
 import { listSecretEnvNames } from "../model/service/secret-env.ts";
+import { invalid, SkeinError } from "../model/shared/error.ts";
 import type { Assignments, SecretOrConfigItem, TaskItem } from "../model/task/assignment.ts";
 import { createTemplateContext, type TemplateNode } from "../model/template/context.ts";
 import { expandTemplates, expandText } from "../model/template/expand.ts";

@@ -1,5 +1,5 @@
 import { type MonotonicTime, never } from "../base/clock.ts";
-import { times } from "../base/limit.ts";
+import { times } from "../model/shared/limit.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
 import { type CheckResult, healthRecheckFailure } from "../model/task/checks.ts";
 import type { AwaitedPorts } from "./awaited-ports.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
+import { asId } from "../model/shared/id.ts";
 import type { LocalRestart } from "../model/task/local-restart.ts";
 import type { TaskState } from "../model/task/task.ts";
 import { addRestart, decideRestart } from "./local-restart.ts";

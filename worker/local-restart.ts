@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs } from "../base/clock.ts";
-import { times } from "../base/limit.ts";
+import { times } from "../model/shared/limit.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import { restartBlockers } from "../model/task/local-restart.ts";
 import { listTaskSources } from "../model/volume/data-mount.ts";

@@ -1,8 +1,8 @@
-import type { NodeId } from "../base/id.ts";
 import type { Labels } from "../model/cluster/meta.ts";
 import { attachmentLabel, managedLabel } from "../model/labels/attachment.ts";
 import { listSecretEnvNames, secretEnvLabel } from "../model/service/secret-env.ts";
 import { formatTaskName } from "../model/service/service.ts";
+import type { NodeId } from "../model/shared/id.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
 
 /**

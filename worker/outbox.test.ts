@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
+import { asId } from "../model/shared/id.ts";
 import type { TaskReport } from "../model/task/assignment.ts";
 import type { TaskState } from "../model/task/task.ts";
 import { Outbox } from "./outbox.ts";

@@ -1,4 +1,4 @@
-import type { TaskId } from "../base/id.ts";
+import type { TaskId } from "../model/shared/id.ts";
 import type { TaskReport } from "../model/task/assignment.ts";
 
 interface OutboxEntry {

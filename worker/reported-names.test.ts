@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
+import { asId } from "../model/shared/id.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
 import { getNextStep, type NewReport } from "./step.ts";

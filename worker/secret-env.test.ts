@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { getErrorMessage } from "../base/error.ts";
-import { asId } from "../base/id.ts";
 import { listSecretEnvNames } from "../model/service/secret-env.ts";
+import { asId } from "../model/shared/id.ts";
 import type { SecretOrConfigItem, TaskItem } from "../model/task/assignment.ts";
 import { renderContent } from "./file-content.ts";
 import { buildContainerLabels } from "./naming.ts";

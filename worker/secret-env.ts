@@ -1,6 +1,6 @@
-import { invalid, SkeinError } from "../base/error.ts";
 import { listSecretEnvNames } from "../model/service/secret-env.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
+import { invalid, SkeinError } from "../model/shared/error.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 import type { TemplateNode } from "../model/template/context.ts";
 import { expandTemplates } from "../model/template/expand.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { never } from "../base/clock.ts";
-import { asId } from "../base/id.ts";
-import { times } from "../base/limit.ts";
+import { asId } from "../model/shared/id.ts";
+import { times } from "../model/shared/limit.ts";
 import type { TaskReport } from "../model/task/assignment.ts";
 import type { DesiredState, TaskState } from "../model/task/task.ts";
 import type { ContainerStatus } from "./container.ts";

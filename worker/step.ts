@@ -1,12 +1,12 @@
 import { assertPresent } from "../base/assert.ts";
 import { type MonotonicTime, never } from "../base/clock.ts";
-import { unhealthyError } from "../base/docker/unhealthy.ts";
-import { times } from "../base/limit.ts";
 import { isAnonymousVolumeName } from "../model/cluster/volume.ts";
 import { getStopGraceMs } from "../model/service/data-priority.ts";
 import { isMember } from "../model/service/members.ts";
 import { writesFiles } from "../model/service/mount-kind.ts";
 import { isSame } from "../model/service/spec-equality.ts";
+import { times } from "../model/shared/limit.ts";
+import { unhealthyError } from "../model/shared/unhealthy.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import type { CheckResults } from "../model/task/checks.ts";
 import { drainTimeoutMs, proxyDrainTimeoutMs } from "../model/task/drain.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../base/id.ts";
+import { asId } from "../model/shared/id.ts";
 import { type AssignmentItem, getItemKey } from "../model/task/assignment.ts";
 import { findPublishedTasksWithoutOverlay } from "./task-endpoints.ts";
 import { taskWith } from "./test/sample.ts";

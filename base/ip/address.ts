@@ -1,5 +1,5 @@
 import ipaddr from "ipaddr.js";
-import { limits } from "../limit.ts";
+import { parserLimits } from "../parser-limits.ts";
 
 // Matches one decimal octet of an IPv4 address. This pattern is stricter than ipaddr.js, which also accepts octal,
 // hexadecimal and shortened addresses. Docker and nftables reject those forms.
@@ -15,7 +15,7 @@ export function isIpv4(text: string): boolean {
 
 /** Checks for an IPv6 address. A zone ID ("%eth0") is invalid, because it has no meaning on another host. */
 export function isIpv6(text: string): boolean {
-  if (text.length > limits.addressLengthMax) return false;
+  if (text.length > parserLimits.addressLengthMax) return false;
   const hex = toHexNotation(text);
   // ipaddr.js accepts two invalid forms, so reject them here. The first is a group with more than four digits. The
   // second is a "::" in an address that already has eight groups.

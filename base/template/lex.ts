@@ -1,4 +1,4 @@
-import { limits } from "../limit.ts";
+import { parserLimits } from "../parser-limits.ts";
 import { TemplateError } from "./problem.ts";
 
 /** A segment of a template: literal text, or the tokens of one {{action}}. */
@@ -23,8 +23,8 @@ export interface TokenBudget {
 
 /** Splits a template into segments, applies Go's trim markers and drops comments. Throws TemplateError. */
 export function lex(source: string, budget: TokenBudget): readonly Segment[] {
-  if (source.length > limits.templateLengthMax) {
-    throw new TemplateError(`the template is longer than ${limits.templateLengthMax} characters`);
+  if (source.length > parserLimits.templateLengthMax) {
+    throw new TemplateError(`the template is longer than ${parserLimits.templateLengthMax} characters`);
   }
   const segments: Segment[] = [];
   let at = 0;
@@ -90,7 +90,7 @@ function readAction(source: string, start: number, budget: TokenBudget): Action 
 
 function consumeToken(budget: TokenBudget): void {
   budget.words -= 1;
-  if (budget.words < 0) throw new TemplateError(`actions contain more than ${limits.templateTokensMax} tokens`);
+  if (budget.words < 0) throw new TemplateError(`actions contain more than ${parserLimits.templateTokensMax} tokens`);
 }
 
 const tokenPatterns: readonly (readonly [Token["kind"], RegExp])[] = [

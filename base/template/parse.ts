@@ -1,4 +1,4 @@
-import { limits } from "../limit.ts";
+import { parserLimits } from "../parser-limits.ts";
 import { lex, type Segment, type Token, type TokenBudget } from "./lex.ts";
 import { TemplateError } from "./problem.ts";
 
@@ -32,7 +32,7 @@ export type Term =
 /** Parses Go's text/template syntax, except for define, template, block, break and continue. Throws TemplateError. */
 export function parseTemplate(
   source: string,
-  budget: TokenBudget = { words: limits.templateTokensMax },
+  budget: TokenBudget = { words: parserLimits.templateTokensMax },
 ): readonly Part[] {
   const segments = new Cursor(lex(source, budget));
   const { nodes, end } = readNodes(segments);
@@ -61,8 +61,10 @@ class Cursor<Item> {
   /** Reads a nested block or parenthesized expression, and enforces the nesting limit. */
   nested<Result>(read: () => Result): Result {
     this.#depth += 1;
-    if (this.#depth > limits.templateDepthMax) {
-      throw new TemplateError(`blocks or parentheses are nested more than ${limits.templateDepthMax} levels deep`);
+    if (this.#depth > parserLimits.templateDepthMax) {
+      throw new TemplateError(
+        `blocks or parentheses are nested more than ${parserLimits.templateDepthMax} levels deep`,
+      );
     }
     const result = read();
     this.#depth -= 1;

@@ -1,5 +1,5 @@
-import { findEngineDefect } from "../../base/docker/engine-defects.ts";
 import { CliError } from "../../client/error.ts";
+import { findEngineDefect } from "../../model/shared/engine-defects.ts";
 import type { Machine } from "./facts.ts";
 import type { PackageCatalog } from "./package.ts";
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
+import { asId } from "../../model/shared/id.ts";
 import { skein } from "../test/session.ts";
 
 const meta = { version: 1, createdAt: sample.at, updatedAt: sample.at };

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { precondition } from "../../base/error.ts";
-import { asId } from "../../base/id.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
 import { joinCommand } from "../../manager/plan/scenario/leader.ts";
+import { precondition } from "../../model/shared/error.ts";
+import { asId } from "../../model/shared/id.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 

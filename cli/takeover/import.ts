@@ -1,4 +1,3 @@
-import { overlaps } from "../../base/ip/ipv4.ts";
 import { ignoreNotFound } from "../../client/api/api.ts";
 import { CliError } from "../../client/error.ts";
 import { isCurrentCopy } from "../../client/volume.ts";
@@ -6,6 +5,7 @@ import type { Info, Network, SecretOrConfig, Service, Swarm } from "../../model/
 import { takeoverLabel } from "../../model/labels/takeover.ts";
 import { requestsEncryption } from "../../model/network/encryption.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { overlaps } from "../../model/shared/ipv4.ts";
 import { describeHealthProblem, getNodeName, listNodes, sshLabel, updateNode } from "../machine/cluster.ts";
 import { createNodeApi } from "../machine/node-api.ts";
 import { getCliMessage, waitUntil } from "../machine/session.ts";

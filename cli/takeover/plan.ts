@@ -1,11 +1,11 @@
-import { SkeinError } from "../../base/error.ts";
 import { isIpv4 } from "../../base/ip/address.ts";
-import { contains, parseAddress } from "../../base/ip/ipv4.ts";
 import { findSpecError } from "../../client/compose/convert/validate-spec.ts";
 import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import { contains, parseAddress } from "../../model/shared/ipv4.ts";
 import { prefixProblemsWithHostName as withName } from "../machine/checks.ts";
 import { describeHealthProblem, getNodeName } from "../machine/cluster.ts";
 import { formatStoppedServerAdvice, isLikelyStoppedServer, listFinishedTasks } from "./history.ts";

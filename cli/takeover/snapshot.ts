@@ -1,8 +1,8 @@
-import { parseSubnet, type Subnet } from "../../base/ip/ipv4.ts";
 import type { Cluster, Info, Network, Node, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import { isSubnet } from "../../model/parse/network-spec.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { parseSubnet, type Subnet } from "../../model/shared/ipv4.ts";
 import { lockName } from "../machine/lock.ts";
 import type { NodeApi } from "../machine/node-api.ts";
 import { stateConfigPrefix } from "./state.ts";

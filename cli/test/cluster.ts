@@ -1,7 +1,5 @@
 import { execFile } from "node:child_process";
 import { assertPresent } from "../../base/assert.ts";
-import { SkeinError } from "../../base/error.ts";
-import { asId } from "../../base/id.ts";
 import { docker } from "../../deploy/setup/docker-cli.ts";
 import type { ComponentPort } from "../../manager/api/backend.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
@@ -12,6 +10,8 @@ import type { Caller } from "../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import { asId } from "../../model/shared/id.ts";
 import type { Outcome } from "./session.ts";
 
 /** The real API on top of an in-memory leader, so that state persists between commands. */

@@ -1,7 +1,7 @@
-import { isUnhealthyError } from "../../base/docker/unhealthy.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { Task } from "../../model/api/responses.ts";
 import { failureLogLines } from "../../model/shared/failure-log.ts";
+import { isUnhealthyError } from "../../model/shared/unhealthy.ts";
 import { ApiError, readChunks } from "../api/api.ts";
 import type { ClientContext } from "../context.ts";
 import { escapeLine } from "../text/escape.ts";

@@ -1,5 +1,5 @@
 import { createRequire } from "node:module";
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 /**
  * Throws if skeind cannot run on this platform. The data plane calls the kernel through the koffi library, which needs

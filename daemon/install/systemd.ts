@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { renderUnit, systemPath } from "./unit-file.ts";
 
 const unitDirectory = "/etc/systemd/system";

@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 export interface Installation {
   /** The absolute path of the `skeind` script. */

@@ -1,13 +1,13 @@
 import type { Server } from "node:http";
 import { connect } from "node:net";
 import type { Clock, Random } from "../../base/clock.ts";
-import { type ErrorCode, SkeinError } from "../../base/error.ts";
 import { realRandom } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
-import { times } from "../../base/limit.ts";
 import type { Caller } from "../../model/cluster/access.ts";
 import type { StateBackupReader } from "../../model/cluster/backup.ts";
+import { type ErrorCode, SkeinError } from "../../model/shared/error.ts";
+import { times } from "../../model/shared/limit.ts";
 import { withPreviews } from "../authz/rbac/previews.ts";
 import { requireRole } from "../authz/rbac/routes.ts";
 import { features, loadManagerFeatures } from "../features/registry.ts";

@@ -1,6 +1,5 @@
 import type { Duplex } from "node:stream";
 import type { Clock, Instant, Random } from "../../base/clock.ts";
-import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { BackupHeader, RestoreResult } from "../../model/cluster/backup.ts";
 import type { CaConfig, SwarmSpec } from "../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
@@ -18,6 +17,7 @@ import type { NodeClient } from "../../model/node/query.ts";
 import type { Move } from "../../model/service/rebalance.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { NetworkAttachmentConfig, PortConfig } from "../../model/service/spec.ts";
+import type { NodeId, ServiceId, TaskId } from "../../model/shared/id.ts";
 import type { LogPosition } from "../../model/shared/log-position.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import type { PortBinding } from "../../model/task/standalone.ts";

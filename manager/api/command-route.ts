@@ -1,7 +1,7 @@
-import { badRequest } from "../../base/error.ts";
-import type { ServiceId } from "../../base/id.ts";
 import type * as answer from "../../model/api/responses.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { badRequest } from "../../model/shared/error.ts";
+import type { ServiceId } from "../../model/shared/id.ts";
 import type { ManagerBackend, ReadBackend } from "./backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "./call.ts";
 import { convertWarnings, requireCreatedId } from "./convert/meta.ts";

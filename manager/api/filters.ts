@@ -1,8 +1,8 @@
 import { type Instant, nanosPerMs } from "../../base/clock.ts";
 import { parseDurationNanos } from "../../base/duration.ts";
-import { SkeinError } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import { limits } from "../../model/shared/limit.ts";
 
 /** The parsed `filters` parameter of a list request. It maps each filter key to its values. */
 export type Filters = ReadonlyMap<string, readonly string[]>;

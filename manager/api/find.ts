@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 interface LookupOptions<Row> {
   /** The object type for error messages, such as "service". */

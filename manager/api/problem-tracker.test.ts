@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { findProblems } from "../problems/problem.ts";
 import { apply, createState } from "../store/state.ts";
 import { ProblemTracker } from "./problem-tracker.ts";

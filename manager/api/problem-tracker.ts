@@ -1,10 +1,10 @@
 import type { Instant } from "../../base/clock.ts";
-import type { ServiceId } from "../../base/id.ts";
 import type { Problem } from "../../model/api/live.ts";
 import type { TableName, View } from "../../model/cluster/view.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { listUsedFiles } from "../../model/service/used-files.ts";
+import type { ServiceId } from "../../model/shared/id.ts";
 import { fileKinds } from "../../model/stack/file-versions.ts";
 import { features } from "../features/registry.ts";
 import { findNodeProblems, findServiceProblems, sortBySeverity } from "../problems/problem.ts";

@@ -1,4 +1,3 @@
-import { asId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { Network } from "../../model/network/network.ts";
 import { getHostname } from "../../model/node/description.ts";
@@ -6,6 +5,7 @@ import type { Node } from "../../model/node/node.ts";
 import { findNodesByHostname } from "../../model/node/rejoin.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import { formatTaskName, type Service } from "../../model/service/service.ts";
+import { asId } from "../../model/shared/id.ts";
 import { isCommand } from "../../model/task/role.ts";
 import type { Task } from "../../model/task/task.ts";
 import { findByIdOrName } from "./find.ts";

@@ -1,6 +1,6 @@
-import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import { awaitsEncryption } from "../../model/network/encryption.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { NetworkId, NodeId, ServiceId, TaskId } from "../../model/shared/id.ts";
 import {
   type AssignmentItem,
   type Assignments,

@@ -1,4 +1,3 @@
-import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
@@ -11,6 +10,7 @@ import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "../../model/shared/id.ts";
 import { claimsStorage, isStoppingCandidate } from "../../model/task/backends.ts";
 import { awaitsFirstPrimary, passesPrimaryCheck, withholdsTraffic } from "../../model/task/checks.ts";
 import { getContainerDnsNames } from "../../model/task/dns-names.ts";

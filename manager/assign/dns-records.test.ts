@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
-import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import { parseReport } from "../../model/parse/node-message.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { asId } from "../../model/shared/id.ts";
+import { stripPrefixLength } from "../../model/shared/ipv4.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import { computeDesiredState, type DesiredDataPlane } from "../../overlay-net/desired-state.ts";

@@ -1,4 +1,3 @@
-import type { NetworkId, NodeId } from "../../base/id.ts";
 import { listHostClaims } from "../../model/http/claims.ts";
 import { listIngressNodes } from "../../model/http/ingress-node.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
@@ -6,6 +5,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
 import { mountsData } from "../../model/service/mount-kind.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { NetworkId, NodeId } from "../../model/shared/id.ts";
 import { isBackend } from "../../model/task/backends.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";

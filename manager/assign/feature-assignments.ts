@@ -1,7 +1,7 @@
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { NodeId, ServiceId } from "../../model/shared/id.ts";
 import type { AssignmentItem, TaskItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
-import { stripPrefixLength } from "../../base/ip/ipv4.ts";
+import { asId } from "../../model/shared/id.ts";
+import { stripPrefixLength } from "../../model/shared/ipv4.ts";
 import type { PeerItem, TaskAddress } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import { managerFeatures } from "../control/test/features.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "../../base/id.ts";
-import { stripPrefixLength } from "../../base/ip/ipv4.ts";
+import type { NodeId } from "../../model/shared/id.ts";
+import { stripPrefixLength } from "../../model/shared/ipv4.ts";
 import type { TaskAddress } from "../../model/task/assignment.ts";
 import { compareByAge, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "../../base/id.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import type { AssignmentItem } from "../../model/task/assignment.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { Assigner } from "./assigner.ts";

@@ -1,7 +1,7 @@
-import { asId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { asId } from "../../model/shared/id.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import { getNetworks } from "../store/index.ts";

@@ -1,5 +1,3 @@
-import type { NetworkId } from "../../base/id.ts";
-import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
@@ -14,6 +12,8 @@ import { listContainerAliases } from "../../model/service/container-name.ts";
 import { isMember } from "../../model/service/members.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
+import type { NetworkId } from "../../model/shared/id.ts";
+import { stripPrefixLength } from "../../model/shared/ipv4.ts";
 import type {
   EndpointItem,
   NamedTask,

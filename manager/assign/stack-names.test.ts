@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
-import { stripPrefixLength } from "../../base/ip/ipv4.ts";
 import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { asId } from "../../model/shared/id.ts";
+import { stripPrefixLength } from "../../model/shared/ipv4.ts";
 import { getContainerNetworking } from "../../overlay-net/container-networking.ts";
 import { computeDesiredState } from "../../overlay-net/desired-state.ts";
 import { buildZone, lookUpAddresses, type Zone } from "../../overlay-net/dns/zone.ts";

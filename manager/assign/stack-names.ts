@@ -1,9 +1,9 @@
-import type { NodeId } from "../../base/id.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { containerNameLabel } from "../../model/labels/stack.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { tolerateInvalidSpec } from "../../model/service/invalid-spec.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import type { SelfItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import { getNetworks } from "../store/index.ts";

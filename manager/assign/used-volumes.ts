@@ -1,7 +1,7 @@
-import type { NodeId } from "../../base/id.ts";
 import { isGlobal } from "../../model/cluster/replica.ts";
 import { volumeAffinityLabel } from "../../model/labels/volume-affinity.ts";
 import { listActiveSpecs } from "../../model/release/hold.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isPreviewService } from "../../model/stack/preview.ts";
 import { isDeletedCopy, mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { listSpecMounts } from "../../model/volume/data-mount.ts";

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import tls from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { limits } from "../../base/limit.ts";
+import { limits } from "../../model/shared/limit.ts";
 import { authority } from "../../proto/rpc.ts";
 import { raftService } from "../../raft/io/transport/wire.ts";
 import { callOnce, createClient } from "../io/rpc/calls.ts";

@@ -1,8 +1,8 @@
 import * as grpc from "@grpc/grpc-js";
 import type { Clock } from "../../base/clock.ts";
-import { SkeinError } from "../../base/error.ts";
-import { asId, type ClusterId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import { asId, type ClusterId } from "../../model/shared/id.ts";
 import { toStatus } from "../../proto/grpc-error.ts";
 import { authority, dispatcher, managers } from "../../proto/rpc.ts";
 import { type Identity, parseIdentity, parseWorkerIdentity, type WorkerIdentity } from "../ca/identity.ts";

@@ -1,5 +1,5 @@
-import { asId, type ClusterId, type NodeId } from "../../base/id.ts";
 import type { Role } from "../../model/node/node.ts";
+import { asId, type ClusterId, type NodeId } from "../../model/shared/id.ts";
 
 /** The identity in a node's certificate. */
 export interface Identity {

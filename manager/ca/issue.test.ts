@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { Node, Role } from "../../model/node/node.ts";
+import { asId } from "../../model/shared/id.ts";
 import { getOrganizationalUnit, parseIdentity } from "./identity.ts";
 import { decideIssuance, type IssueRequest, requireNotRemoved } from "./issue.ts";
 import { createJoinToken, deriveJoinToken, parseJoinToken } from "./join-token.ts";

@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
-import { SkeinError } from "../../base/error.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { Node, Role } from "../../model/node/node.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import type { Identity } from "./identity.ts";
 import { findDerivedToken, getTokenRole } from "./join-token.ts";
 

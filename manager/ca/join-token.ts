@@ -1,9 +1,9 @@
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import { toHex } from "../../base/bytes.ts";
 import type { Instant } from "../../base/clock.ts";
-import { SkeinError } from "../../base/error.ts";
 import { type Cluster, type DerivedToken, getParentTokens } from "../../model/cluster/cluster.ts";
 import type { Role } from "../../model/node/node.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 /** A parsed join token: the digest of the root certificate to trust, and the secret that permits joining. */
 export interface JoinToken {

@@ -1,12 +1,12 @@
 import { assertPresent } from "../../base/assert.ts";
-import { SkeinError } from "../../base/error.ts";
-import { parseSubnet } from "../../base/ip/ipv4.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { CommandResult } from "../../model/cluster/command.ts";
 import type { Rows, TableName } from "../../model/cluster/view.ts";
 import { getIpv4Pools } from "../../model/network/addressing.ts";
 import type { Network } from "../../model/network/network.ts";
 import { getHostSubnets } from "../../model/node/description.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import { parseSubnet } from "../../model/shared/ipv4.ts";
 import type { Draft } from "../store/draft.ts";
 
 /** Returns the stored object with this ID. Throws NOT_FOUND if it does not exist or is marked for removal. */

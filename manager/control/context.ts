@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import type { Id } from "../../base/id.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import type { Id } from "../../model/shared/id.ts";
 import type { ManagerFeature } from "../features/feature.ts";
 import type { Draft } from "../store/draft.ts";
 import type { NetworkAllocations } from "./network/allocations.ts";

@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
-import { limits, times } from "../../base/limit.ts";
 import type { Pausable } from "../../base/pausable.ts";
 import type { CommandResult } from "../../model/cluster/command.ts";
 import { getStoredResult, type IdempotencyKey, type IdempotencyRecord } from "../../model/cluster/idempotency.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
+import { limits, times } from "../../model/shared/limit.ts";
 import type { Draft } from "../store/draft.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { parseReport } from "../../model/parse/node-message.ts";
+import { asId } from "../../model/shared/id.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
 import type { CheckResult } from "../../model/task/checks.ts";
 import type { TaskState } from "../../model/task/task.ts";

@@ -1,6 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import { isAnonymousVolumeName } from "../../model/cluster/volume.ts";
 import { checkNames } from "../../model/labels/checks.ts";
@@ -8,6 +7,7 @@ import { recordDown } from "../../model/node/flapping.ts";
 import { getExhaustedDirectories } from "../../model/node/full-disk.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
 import { awaitsFirstPrimary, type CheckResult, type CheckStatus, passesPrimaryCheck } from "../../model/task/checks.ts";
 import { withHostRecovery } from "../../model/task/host-recovery.ts";

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 
 let scenario: ScenarioRunner;

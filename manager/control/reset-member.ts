@@ -1,4 +1,3 @@
-import { precondition, SkeinError } from "../../base/error.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
@@ -6,6 +5,7 @@ import { getNodeName } from "../../model/node/description.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { getMajority, keepsMajority } from "../../model/service/members.ts";
 import type { Service } from "../../model/service/service.ts";
+import { precondition, SkeinError } from "../../model/shared/error.ts";
 import { passesPrimaryCheck } from "../../model/task/checks.ts";
 import { isAvailable, isDesiredAlive, type Task } from "../../model/task/task.ts";
 import { getReservation } from "../../model/volume/copy-state.ts";

@@ -1,8 +1,8 @@
-import { invalid, SkeinError } from "../../base/error.ts";
 import type { CommandResult } from "../../model/cluster/command.ts";
 import { type Labels, newMeta } from "../../model/cluster/meta.ts";
 import { getIngressSecretNames } from "../../model/http/ingress.ts";
 import type { Config, Secret, SecretOrConfigSpec } from "../../model/service/secret.ts";
+import { invalid, SkeinError } from "../../model/shared/error.ts";
 import type { Draft } from "../store/draft.ts";
 import { nameKey, referenceKey } from "../store/index.ts";
 import { done, requireCurrentVersion, requireRow } from "./check.ts";

@@ -1,11 +1,11 @@
 import { sum } from "../../base/collections.ts";
-import { invalid, precondition } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import { parseAutoscale } from "../../model/labels/features/autoscaling.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
+import { invalid, precondition } from "../../model/shared/error.ts";
+import { limits } from "../../model/shared/limit.ts";
 import { dynamicPorts } from "../../overlay-net/ipam/published-port.ts";
 import type { Draft } from "../store/draft.ts";
 import { countJsonBytes, countTextBytes } from "../store/entry-size.ts";

@@ -1,5 +1,4 @@
 import type { Instant } from "../../base/clock.ts";
-import { precondition, SkeinError } from "../../base/error.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
@@ -7,6 +6,7 @@ import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import { precondition, SkeinError } from "../../model/shared/error.ts";
 import { describeReservedCopy } from "../../model/shared/reserved-volume.ts";
 import { isPreviewService } from "../../model/stack/preview.ts";
 import { isAssigned, isDesiredAlive, isLive, markAbandoned, type Task } from "../../model/task/task.ts";

@@ -1,6 +1,4 @@
 import type { Instant } from "../../base/clock.ts";
-import { invalid } from "../../base/error.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Problem } from "../../model/api/live.ts";
 import type { Explanation, Service as ServiceResponse } from "../../model/api/responses.ts";
 import type { SuspendedWork } from "../../model/cluster/backup.ts";
@@ -11,6 +9,8 @@ import type { Node } from "../../model/node/node.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { invalid } from "../../model/shared/error.ts";
+import type { NodeId, ServiceId } from "../../model/shared/id.ts";
 import type { ManagerBackend, NodeBackend } from "../api/backend.ts";
 import type { ClusterRoute } from "../api/call.ts";
 import type { DoctorPort } from "../api/doctor/run.ts";

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { Duplex } from "node:stream";
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 type Callback = (error?: Error | null) => void;
 

@@ -1,8 +1,8 @@
-import { SkeinError } from "../../base/error.ts";
-import type { NodeId } from "../../base/id.ts";
-import { limits } from "../../base/limit.ts";
 import { stateFormat } from "../../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import type { NodeId } from "../../model/shared/id.ts";
+import { limits } from "../../model/shared/limit.ts";
 import { PeerRemovedError } from "../../raft/io/errors.ts";
 import type { startRaft } from "../../raft/io/raft-node.ts";
 import type { PeerCall } from "../../raft/io/types.ts";

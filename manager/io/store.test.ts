@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
-import { limits } from "../../base/limit.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import type { Config } from "../../model/service/secret.ts";
+import { asId } from "../../model/shared/id.ts";
+import { limits } from "../../model/shared/limit.ts";
 import { encodeEntry } from "../store/codec.ts";
 import { Store } from "./store.ts";
 

@@ -1,6 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import { getErrorMessage } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
+import { limits } from "../../model/shared/limit.ts";
 import type { AppliedEntry, StateMachine } from "../../raft/io/types.ts";
 import type { CommitListener, CommittedChange, SwarmEvent } from "../api/backend.ts";
 import { convertEvent } from "../api/convert/event.ts";

@@ -1,8 +1,8 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { isReplica } from "../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../model/service/service.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { listTaskSources } from "../../model/volume/data-mount.ts";
 import { listCopiedMounts } from "../volume/copied-mounts.ts";

@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type ReportedVolume, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isLive } from "../../model/task/task.ts";
 import { getRetirementTime, isOutdatedCopy } from "../../model/volume/copy-state.ts";
 import { getDecisionTime, getLastDecisionTime } from "../../model/volume/mark.ts";

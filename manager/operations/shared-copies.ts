@@ -1,8 +1,8 @@
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import { createReplica } from "../../model/cluster/replica.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { getServingService } from "../../model/release/hold.ts";
+import type { NodeId, ServiceId } from "../../model/shared/id.ts";
 import { isAssigned, isLive } from "../../model/task/task.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { requireRow } from "../control/check.ts";

@@ -1,7 +1,7 @@
-import { precondition } from "../../base/error.ts";
-import type { ServiceId } from "../../base/id.ts";
 import { getMode } from "../../model/service/service.ts";
 import { findSlotLock, listReleasedServices, type SlotLock } from "../../model/service/slot-lock.ts";
+import { precondition } from "../../model/shared/error.ts";
+import type { ServiceId } from "../../model/shared/id.ts";
 import { isCommand } from "../../model/task/role.ts";
 import { isTerminal } from "../../model/task/task.ts";
 import { requireRow } from "../control/check.ts";

@@ -1,6 +1,6 @@
-import { SkeinError } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { Service } from "../../model/service/service.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { listSlots } from "../volume/slot-data.ts";
 
 export { listSlots };

@@ -1,6 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import { precondition } from "../../base/error.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import { createReplica, replicaId } from "../../model/cluster/replica.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
@@ -8,6 +7,7 @@ import { getHostname, getNodeName } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { SlotLock } from "../../model/service/slot-lock.ts";
+import { precondition } from "../../model/shared/error.ts";
 import { mayBeMounted } from "../../model/volume/copy-state.ts";
 import { getDecisionTime } from "../../model/volume/mark.ts";
 import { type DataSwitch, findSwitch, isFailoverInPlace, type MoveSwitch } from "../../model/volume/switch.ts";

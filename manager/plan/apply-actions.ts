@@ -1,8 +1,6 @@
 import { assert, assertPresent, unreachable } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import { SkeinError } from "../../base/error.ts";
-import type { TaskId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import { isAccessLabel } from "../../model/http/kept-access.ts";
 import { parseRoutes } from "../../model/http/route.ts";
@@ -15,6 +13,8 @@ import { withUpdateStatus } from "../../model/release/transitions.ts";
 import { getCurrentRevision, getRevisionsAfterRollback, withRollbackAuth } from "../../model/service/revision.ts";
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
 import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import type { TaskId } from "../../model/shared/id.ts";
 import { replicaRole } from "../../model/task/role.ts";
 import { type DesiredState, isAssigned, markAbandoned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";

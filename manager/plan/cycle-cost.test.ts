@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
 import type { Rows, TableName } from "../../model/cluster/view.ts";
 import type { Availability } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
+import { asId } from "../../model/shared/id.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { managerFeatures } from "../control/test/features.ts";

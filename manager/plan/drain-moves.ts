@@ -1,11 +1,11 @@
 import { backoffDelay } from "../../base/backoff.ts";
 import { type Instant, never } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isLive } from "../../model/task/task.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
 import { listCompleteStandbys } from "../../model/volume/standby.ts";

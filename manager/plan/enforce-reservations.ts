@@ -1,8 +1,8 @@
 import { type Instant, never } from "../../base/clock.ts";
-import type { NodeId, TaskId } from "../../base/id.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
+import type { NodeId, TaskId } from "../../model/shared/id.ts";
 import { compareByAge, isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
 import { countGenericResources } from "../../scheduler/generic-resources.ts";
 import { type Demand, getDemand, getExcessDemand, type ResourceAmounts } from "../../scheduler/load.ts";

@@ -1,5 +1,4 @@
 import { getErrorMessage } from "../../base/error.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { NodePlacementResult } from "../../model/node/fit.ts";
@@ -7,6 +6,7 @@ import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { getRequestedService, getServingService, isReplica } from "../../model/release/hold.ts";
 import { describeShortage } from "../../model/service/availability.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isAssigned, isLive, isRunning, type Task } from "../../model/task/task.ts";
 import { explainWithdrawal, isWithdrawn } from "../../model/task/withdrawal.ts";
 import { getRejectionReasons, type Requirements, type Tolerance } from "../../scheduler/filter.ts";

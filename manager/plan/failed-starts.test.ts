@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import {
   hasFailed,
   isAssigned,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import type { TaskReport } from "../../model/task/assignment.ts";
 import { getTrafficRole } from "../../model/task/traffic-role.ts";
 import { findProblems } from "../problems/problem.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { type ConditionKind, conditionKinds, conditionRules, getConditions } from "../../model/node/condition.ts";
+import { asId } from "../../model/shared/id.ts";
 import { isRunning } from "../../model/task/task.ts";
 import { explainService } from "./explain.ts";
 import { ScenarioRunner } from "./scenario/runner.ts";

@@ -1,8 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import { addToCount } from "../../base/collections.ts";
-import { asId, type Id, type NodeId } from "../../base/id.ts";
-import { times } from "../../base/limit.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
@@ -11,6 +9,8 @@ import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { describeShortage } from "../../model/service/availability.ts";
 import { getMode, type Service, type SharedSpec } from "../../model/service/service.ts";
+import { asId, type Id, type NodeId } from "../../model/shared/id.ts";
+import { times } from "../../model/shared/limit.ts";
 import { isAssigned, isAvailable, isLive, type Task } from "../../model/task/task.ts";
 import { movesVolumesOnDrain } from "../../model/volume/move-labels.ts";
 import { createDraft, type Draft } from "../store/draft.ts";

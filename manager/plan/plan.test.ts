@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
-import { limits } from "../../base/limit.ts";
+import { asId } from "../../model/shared/id.ts";
+import { limits } from "../../model/shared/limit.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
 import { createDraft } from "../store/draft.ts";
 import { planPausably } from "./plan.ts";

@@ -1,7 +1,6 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { type Instant, never } from "../../base/clock.ts";
 import { addToCount } from "../../base/collections.ts";
-import { asId, type Id, type NodeId, type ServiceId } from "../../base/id.ts";
 import { complete, type Pausable } from "../../base/pausable.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { isIsolated } from "../../model/node/isolation.ts";
@@ -9,6 +8,7 @@ import { findOperatedService } from "../../model/operation/operation.ts";
 import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { isMember } from "../../model/service/members.ts";
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
+import { asId, type Id, type NodeId, type ServiceId } from "../../model/shared/id.ts";
 import { isUpdateStep } from "../../model/task/origin.ts";
 import { isAssigned, isSuccessor } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";

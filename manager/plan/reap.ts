@@ -1,9 +1,9 @@
 import { type Instant, never } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
-import { limits, times } from "../../base/limit.ts";
 import { getDeletionTime } from "../../model/cluster/clock-jump.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { NodeId } from "../../model/shared/id.ts";
+import { limits, times } from "../../model/shared/limit.ts";
 import { getRun } from "../../model/task/role.ts";
 import {
   compareByAge,

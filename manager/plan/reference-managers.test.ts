@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId, type NodeId } from "../../base/id.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { MeshReachability } from "../../model/node/reachability.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { asId, type NodeId } from "../../model/shared/id.ts";
 import { computeDesiredState } from "../../overlay-net/desired-state.ts";
 import { MeshReachabilityMonitor } from "../../overlay-net/io/mesh/reachability.ts";
 import { Assigner } from "../assign/assigner.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { isLive } from "../../model/task/task.ts";
 import { summarizeRoutes } from "../features/ingress/api/summary.ts";
 import { findRollbackProblems } from "../problems/update-problem.ts";

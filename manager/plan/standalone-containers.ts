@@ -1,8 +1,8 @@
-import type { NodeId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isRejoinOf } from "../../model/node/rejoin.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { PlanContext } from "./index/plan-context.ts";

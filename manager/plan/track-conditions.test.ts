@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { getConditions } from "../../model/node/condition.ts";
+import { asId } from "../../model/shared/id.ts";
 import { isRunning } from "../../model/task/task.ts";
 import { findProblems } from "../problems/problem.ts";
 import { ScenarioRunner } from "./scenario/runner.ts";

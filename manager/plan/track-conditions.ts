@@ -1,6 +1,5 @@
 import { type Instant, never } from "../../base/clock.ts";
 import { getMinimum } from "../../base/collections.ts";
-import type { NodeId } from "../../base/id.ts";
 import {
   type ConditionKind,
   conditionKinds,
@@ -11,6 +10,7 @@ import {
 import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isTerminal } from "../../model/task/task.ts";
 import { getNodeQuarantineReason } from "../../scheduler/placeholder-node.ts";
 import type { Draft } from "../store/draft.ts";

@@ -1,5 +1,4 @@
 import type { Instant } from "../../base/clock.ts";
-import { asId, type NodeId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -7,6 +6,7 @@ import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { listReleasedServices } from "../../model/service/slot-lock.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import { asId, type NodeId } from "../../model/shared/id.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../model/task/task.ts";
 import {
   attractsTasks,

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { findUnmetRequirements, getNetworkRequirements } from "../../model/network/requirements.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { asId } from "../../model/shared/id.ts";
 import { buildPeerItem } from "../assign/shared-items.ts";
 import { joinCommand, TestLeader } from "./scenario/leader.ts";
 

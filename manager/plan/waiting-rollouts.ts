@@ -1,5 +1,5 @@
-import type { ServiceId } from "../../base/id.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
+import type { ServiceId } from "../../model/shared/id.ts";
 import type { Draft } from "../store/draft.ts";
 
 /** Returns the waiting services for which this cycle may have changed the result of `findLaterRelease`. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { startTimeout } from "../../model/task/start-failure.ts";
 import { sample } from "../api/test/fake-manager.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { FakeManager, sample } from "../api/test/fake-manager.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";

@@ -1,7 +1,4 @@
 import type { Instant } from "../../base/clock.ts";
-import { isUnhealthyError } from "../../base/docker/unhealthy.ts";
-import { asId } from "../../base/id.ts";
-import { times } from "../../base/limit.ts";
 import type { Problem } from "../../model/api/live.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getClosedPorts } from "../../model/http/route-ports.ts";
@@ -14,6 +11,9 @@ import type { Node } from "../../model/node/node.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import { asId } from "../../model/shared/id.ts";
+import { times } from "../../model/shared/limit.ts";
+import { isUnhealthyError } from "../../model/shared/unhealthy.ts";
 import { isUnconfirmed } from "../../model/task/backends.ts";
 import { describeClosedPorts } from "../../model/task/closed-ports.ts";
 import { isWithinHostRecovery } from "../../model/task/host-recovery.ts";

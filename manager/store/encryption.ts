@@ -1,6 +1,4 @@
 import { assertPresent } from "../../base/assert.ts";
-import { invalid } from "../../base/error.ts";
-import type { Id, NodeId } from "../../base/id.ts";
 import type { Cluster, SwarmSpec } from "../../model/cluster/cluster.ts";
 import {
   type ClusterEncryption,
@@ -18,6 +16,8 @@ import {
 } from "../../model/network/encryption-progress.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import { invalid } from "../../model/shared/error.ts";
+import type { Id, NodeId } from "../../model/shared/id.ts";
 import type { Draft } from "./draft.ts";
 
 /* Derives the cluster's encryption state, for commands and for the planner. */

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import type { Service } from "../../model/service/service.ts";
+import { asId } from "../../model/shared/id.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import { createDraft } from "./draft.ts";
 import { FrozenView } from "./frozen-view.ts";

@@ -1,4 +1,3 @@
-import type { NetworkId } from "../../base/id.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import { getOwner, listOuterStackKeys } from "../../model/cluster/nested-stacks.ts";
 import type { Rows, TableName } from "../../model/cluster/view.ts";
@@ -14,6 +13,7 @@ import { getRequestedService, getServingService, listActiveSpecs } from "../../m
 import { tolerateInvalidSpec } from "../../model/service/invalid-spec.ts";
 import type { Service, TaskConfig } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
+import type { NetworkId } from "../../model/shared/id.ts";
 import { holdsAddresses, isAssigned, isLive, type Task, taskStates } from "../../model/task/task.ts";
 import { isChosenEmpty, isDeletedCopy, mayBeMounted } from "../../model/volume/copy-state.ts";
 import { listSpecMounts, listTaskSources } from "../../model/volume/data-mount.ts";

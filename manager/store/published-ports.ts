@@ -1,5 +1,3 @@
-import { invalid, SkeinError } from "../../base/error.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { proxyPorts } from "../../model/http/claims.ts";
 import { takePortsLabel } from "../../model/labels/service.ts";
@@ -10,6 +8,8 @@ import type { Node } from "../../model/node/node.ts";
 import { getRequestedService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
+import { invalid, SkeinError } from "../../model/shared/error.ts";
+import type { NodeId, ServiceId } from "../../model/shared/id.ts";
 import { findPendingTakeover } from "../../model/stack/compose-takeover.ts";
 import { findPreview } from "../../model/stack/preview.ts";
 import { portKey } from "./index.ts";

@@ -1,4 +1,3 @@
-import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
 import type { Grant } from "../../model/cluster/access.ts";
 import type { AuditBatch } from "../../model/cluster/audit.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
@@ -11,6 +10,7 @@ import type { Network } from "../../model/network/network.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../model/shared/id.ts";
 import type { Task } from "../../model/task/task.ts";
 import { type VolumeRole, volumeRoleKey } from "../../model/volume/roles.ts";
 import type { DataSwitch } from "../../model/volume/switch.ts";

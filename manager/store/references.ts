@@ -1,8 +1,8 @@
-import { invalid, SkeinError } from "../../base/error.ts";
 import type { Network } from "../../model/network/network.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { NetworkAttachmentConfig, ServiceSpec } from "../../model/service/spec.ts";
+import { invalid, SkeinError } from "../../model/shared/error.ts";
 import { withKeptOpenLabels } from "./kept-open.ts";
 import { requireFreePorts } from "./published-ports.ts";
 import type { IndexedView } from "./reads.ts";

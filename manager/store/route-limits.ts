@@ -1,10 +1,10 @@
 import { sum } from "../../base/collections.ts";
-import { invalid } from "../../base/error.ts";
 import { getQuotaOwner } from "../../model/http/quota.ts";
 import { getAllHosts } from "../../model/http/route.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { invalid } from "../../model/shared/error.ts";
 import { referenceKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 

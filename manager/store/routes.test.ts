@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { findClaimConflict, getCoveringWildcard, listHostClaims } from "../../model/http/claims.ts";
 import { isReservation } from "../../model/http/reservation.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { asId } from "../../model/shared/id.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import { createDraft } from "./draft.ts";
 import type { IndexedView } from "./reads.ts";

@@ -1,4 +1,3 @@
-import { invalid } from "../../base/error.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import {
   findClaimConflict,
@@ -18,6 +17,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import type { Service, SharedSpec } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import { invalid } from "../../model/shared/error.ts";
 import { findPreview, isPreviewService } from "../../model/stack/preview.ts";
 import { type IndexName, nameKey } from "./index.ts";
 import { getPathKey, listOverlapKeys } from "./path-keys.ts";

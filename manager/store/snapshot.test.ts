@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import type { Change } from "../../model/cluster/view.ts";
+import { asId } from "../../model/shared/id.ts";
 import { sampleSpec, sampleTask } from "../../scheduler/test/sample.ts";
 import { captureSnapshot, restoreSnapshot } from "./snapshot.ts";
 import { apply, createState, type State } from "./state.ts";

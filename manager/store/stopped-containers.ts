@@ -1,4 +1,4 @@
-import type { NetworkId } from "../../base/id.ts";
+import type { NetworkId } from "../../model/shared/id.ts";
 import { isStoppedContainer, requestOption } from "../../model/task/standalone.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "./draft.ts";

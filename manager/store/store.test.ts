@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { AssertionError } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import type { Config } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
+import { asId } from "../../model/shared/id.ts";
 import type { Task } from "../../model/task/task.ts";
 import { sampleSpec, sampleTask } from "../../scheduler/test/sample.ts";
 import { decodeEntry, encodeEntry } from "./codec.ts";

@@ -1,10 +1,10 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { hasOlderVersion } from "../../model/node/version.ts";
 import { isScratchPath } from "../../model/service/mount-paths.ts";
 import type { OutsideData } from "../../model/service/outside-data.ts";
 import type { ConfiguredService } from "../../model/service/service.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { type DataMount, isHostPath, normalizePath } from "../../model/volume/data-mount.ts";
 import { listDataMounts } from "./replicas.ts";
 

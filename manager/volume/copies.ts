@@ -1,6 +1,4 @@
 import type { Instant } from "../../base/clock.ts";
-import { SkeinError } from "../../base/error.ts";
-import type { NodeId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import { isGlobal } from "../../model/cluster/replica.ts";
 import type { View } from "../../model/cluster/view.ts";
@@ -12,6 +10,8 @@ import type { Node } from "../../model/node/node.ts";
 import { hasOlderVersion } from "../../model/node/version.ts";
 import { getRequestedService, getServingService, listActiveSpecs } from "../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../model/service/service.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { getServingService } from "../../model/release/hold.ts";
+import { asId } from "../../model/shared/id.ts";
 import { attractsTasks } from "../../model/volume/copy-state.ts";
 import type { VolumeMove } from "../../model/volume/move.ts";
 import { findMove } from "../../model/volume/switch.ts";

@@ -1,7 +1,7 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import {
   attractsTasks,
   getDivergenceTime,

@@ -1,4 +1,3 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getVolumeStoreId, isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
@@ -10,6 +9,7 @@ import { isMember } from "../../model/service/members.ts";
 import { isScratchPath } from "../../model/service/mount-paths.ts";
 import { type ConfiguredService, getMode, isJob, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import {
   attractsTasks,

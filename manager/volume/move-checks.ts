@@ -1,5 +1,4 @@
 import { never } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
@@ -12,6 +11,7 @@ import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { findBlocker } from "../../model/operation/overlap.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { getStorageName } from "../../model/shared/standby-storage.ts";
 import { isCommand } from "../../model/task/role.ts";
 import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import type { VolumeMark } from "../../model/volume/mark.ts";
 import { joinCommand } from "../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../plan/scenario/runner.ts";

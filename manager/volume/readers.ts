@@ -1,9 +1,9 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isAssigned, isLive } from "../../model/task/task.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { listReadPaths, listSpecMounts } from "../../model/volume/data-mount.ts";

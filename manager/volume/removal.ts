@@ -1,7 +1,7 @@
-import { precondition, SkeinError } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { isLeftover, parseStagingName } from "../../model/operation/staging.ts";
+import { precondition, SkeinError } from "../../model/shared/error.ts";
 import { attractsTasks, getReservation, isChosenCopy, mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { getRestoredVolume } from "../../model/volume/move-protocol.ts";
 import { listMoves } from "../../model/volume/switch.ts";

@@ -1,4 +1,3 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { keepsVolumes } from "../../model/labels/volume-affinity.ts";
@@ -6,6 +5,7 @@ import { getServingService } from "../../model/release/hold.ts";
 import { mountsData } from "../../model/service/mount-kind.ts";
 import { getRebalanceBlockedReason } from "../../model/service/rebalance.ts";
 import type { ConfiguredService, Service } from "../../model/service/service.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { attractsTasks, isChosenCopy } from "../../model/volume/copy-state.ts";
 import type { DataMount } from "../../model/volume/data-mount.ts";
 import { isDatabaseDirectory } from "../../model/volume/database.ts";

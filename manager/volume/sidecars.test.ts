@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { isLive } from "../../model/task/task.ts";
 import { findMove } from "../../model/volume/switch.ts";
 import { createCluster } from "../features/standby/test/cluster.ts";

@@ -1,4 +1,3 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
@@ -6,6 +5,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import { isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { isHostPath, isWithin, listReadPaths, listSpecMounts } from "../../model/volume/data-mount.ts";
 import { findMove } from "../../model/volume/switch.ts";

@@ -1,5 +1,4 @@
 import { omit } from "../../base/collections.ts";
-import { precondition } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
@@ -13,6 +12,7 @@ import { isDataMount } from "../../model/service/mount-kind.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
 import type { Mount, ServiceSpec, UpdateConfig } from "../../model/service/spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import { precondition } from "../../model/shared/error.ts";
 import { isDatabaseDirectory } from "../../model/volume/database.ts";
 import { hasAnonymousData, pinsReplicas } from "./replicas.ts";
 import { listSlots } from "./slot-data.ts";

@@ -1,9 +1,9 @@
-import type { NodeId } from "../../base/id.ts";
 import { dumpsPrimary } from "../../model/backup/primary-dump.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getServingService, isReplica } from "../../model/release/hold.ts";
 import { getMode, isJob, type Service } from "../../model/service/service.ts";
 import { compareSlotsOf } from "../../model/service/slot-order.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { compareByAge, isLive, type Task } from "../../model/task/task.ts";
 import { listCopiedMounts } from "./copied-mounts.ts";
 import { followsVolumes } from "./copies.ts";

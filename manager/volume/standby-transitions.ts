@@ -1,9 +1,9 @@
 import { assert } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import type { NodeId, ServiceId } from "../../model/shared/id.ts";
 import { getStandbyState, type StandbyState } from "../../model/volume/copy-state.ts";
 import type { RefreshCount } from "../../model/volume/refresh-count.ts";
 import type { PauseOverrun, Standby } from "../../model/volume/standby.ts";

@@ -1,10 +1,10 @@
 import { assert } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { FormerMount, ReportedVolume, Volume } from "../../model/cluster/volume.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import type { NodeId, ServiceId } from "../../model/shared/id.ts";
 import {
   attractsTasks,
   type CopyState,

@@ -1,4 +1,3 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { getNodeVolumeSources, keepsVolumes } from "../../model/labels/volume-affinity.ts";
@@ -6,6 +5,7 @@ import type { Node } from "../../model/node/node.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import { findPendingPlan, type StackPlan } from "../../model/stack/stack.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";

@@ -1,4 +1,3 @@
-import { precondition } from "../../base/error.ts";
 import type { Pausable } from "../../base/pausable.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
@@ -11,6 +10,7 @@ import { isDataBindMount } from "../../model/service/mount-kind.ts";
 import { isJob, type Service } from "../../model/service/service.ts";
 import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import { precondition } from "../../model/shared/error.ts";
 import { mayHoldLocalData } from "../../model/volume/copy-state.ts";
 import { getImageName, getPostgresDirectory, isDatabaseDirectory } from "../../model/volume/database.ts";
 import { formatVolumeName } from "../../model/volume/display-name.ts";

@@ -1,4 +1,4 @@
-import type { NodeId, ServiceId } from "../../base/id.ts";
+import type { NodeId, ServiceId } from "../shared/id.ts";
 import type { StorageByNode } from "./directory.ts";
 import type { JobReport, Snapshot } from "./job.ts";
 import type { StoredBackup } from "./stored-backup.ts";

@@ -1,4 +1,3 @@
-import { precondition } from "../../base/error.ts";
 import type { View } from "../cluster/view.ts";
 import {
   type BackupPolicy,
@@ -10,6 +9,7 @@ import {
   requireEligibleService,
 } from "../labels/features/backups.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { precondition } from "../shared/error.ts";
 import { findPreview } from "../stack/preview.ts";
 
 /* Decides which target receives a service's backups. A service needs no label for that if there is a default target. */

@@ -1,7 +1,7 @@
-import type { ServiceId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
 import { isSameImage } from "../service/same-image.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import type { ServiceId } from "../shared/id.ts";
 import { cancelledError } from "./run.ts";
 
 /** Whether a replica's backup before a new image has failed, and no backup of that replica has succeeded since. */

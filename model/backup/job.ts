@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import type { TaskId } from "../../base/id.ts";
 import type { OutsideData } from "../service/outside-data.ts";
+import type { TaskId } from "../shared/id.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import type { HistoryLocation } from "../volume/restore-point.ts";
 import type { DirectoryInfo, RepositoryFile } from "./directory.ts";

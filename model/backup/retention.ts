@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import { invalid } from "../../base/error.ts";
+import { invalid } from "../shared/error.ts";
 
 const dayMs = 86_400_000;
 

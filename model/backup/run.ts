@@ -1,8 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import type { Service } from "../service/service.ts";
+import type { NodeId, ServiceId } from "../shared/id.ts";
 import type { RunKind, RunState } from "./api.ts";
 import type { BackupJob, JobReport } from "./job.ts";
 import type { StoredBackup } from "./stored-backup.ts";

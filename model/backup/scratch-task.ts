@@ -1,8 +1,8 @@
-import { asId } from "../../base/id.ts";
 import { newMeta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import { getBackupPolicy } from "../labels/features/backups.ts";
 import { getServingService } from "../release/hold.ts";
+import { asId } from "../shared/id.ts";
 import { replicaRole } from "../task/role.ts";
 import type { Task } from "../task/task.ts";
 import type { BackupRun } from "./run.ts";

@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import type { GrantId } from "../../base/id.ts";
+import type { GrantId } from "../shared/id.ts";
 import { getPreviewScope } from "../shared/preview.ts";
 import type { Meta } from "./meta.ts";
 import { type ClaimRule, getSessionUser, listUserAddresses } from "./oidc.ts";

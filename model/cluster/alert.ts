@@ -1,4 +1,4 @@
-import type { AlertId } from "../../base/id.ts";
+import type { AlertId } from "../shared/id.ts";
 import type { Meta } from "./meta.ts";
 
 export const alertFormats = ["json", "slack", "discord", "ntfy"] as const;

@@ -1,5 +1,5 @@
-import type { ClusterId } from "../../base/id.ts";
 import type { RepositoryAccess } from "../backup/target.ts";
+import type { ClusterId } from "../shared/id.ts";
 
 /** The first line of a decrypted backup. The snapshot of the cluster state follows it. */
 export interface BackupHeader {

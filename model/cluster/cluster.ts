@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import type { ClusterId, NodeId, ServiceId } from "../../base/id.ts";
 import type { ClusterEncryption } from "../network/encryption.ts";
+import type { ClusterId, NodeId, ServiceId } from "../shared/id.ts";
 import type { ClockJump } from "./clock-jump.ts";
 import type { Generation, ReplacedManager } from "./generation.ts";
 import type { Labels, Meta } from "./meta.ts";

@@ -1,4 +1,3 @@
-import type { ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type {
   CertificateRecord,
@@ -11,6 +10,7 @@ import type {
 import type { ComposeOrigin } from "../service/compose-origin.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { NetworkAttachmentConfig, ServiceSpec } from "../service/spec.ts";
+import type { ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../shared/id.ts";
 import type { PortBinding } from "../task/standalone.ts";
 import type { Caller, Grant, SessionRequest } from "./access.ts";
 import type { DeniedRequest } from "./audit.ts";

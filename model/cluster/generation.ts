@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import { getHost, joinHostPort, splitHostPort } from "../network/host-port.ts";
 import type { Node } from "../node/node.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { Cluster } from "./cluster.ts";
 import type { View } from "./view.ts";
 

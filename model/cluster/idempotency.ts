@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../shared/error.ts";
 import type { CommandResult } from "./command.ts";
 import type { Meta } from "./meta.ts";
 

@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../shared/error.ts";
 import { everyLoss, splitLossNames } from "../shared/loss-names.ts";
 import type { Labels } from "./meta.ts";
 

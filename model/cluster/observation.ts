@@ -1,6 +1,6 @@
-import type { NodeId } from "../../base/id.ts";
 import type { ClockSkew } from "../node/clock-skew.ts";
 import type { NodeDescription, NodeStatus } from "../node/node.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { TaskReport } from "../task/assignment.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import type { NodeId, ServiceId, TaskId } from "../shared/id.ts";
 import type { DataMount } from "../volume/data-mount.ts";
 import type { DataSwitch } from "../volume/switch.ts";
 import { type Meta, newMeta } from "./meta.ts";

@@ -1,4 +1,3 @@
-import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
 import type { BackupRun, BackupSchedule } from "../backup/run.ts";
 import type { BackupTarget } from "../backup/target.ts";
 import type { HiddenAuth } from "../http/auth-service.ts";
@@ -9,6 +8,7 @@ import type { Network } from "../network/network.ts";
 import type { Node } from "../node/node.ts";
 import type { Config, RemovedSecret, Secret } from "../service/secret.ts";
 import type { Service } from "../service/service.ts";
+import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../shared/id.ts";
 import type { Stack, StackPlan, StackSpec, StackView } from "../stack/stack.ts";
 import type { Task } from "../task/task.ts";
 import type { VolumeRole } from "../volume/roles.ts";

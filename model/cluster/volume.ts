@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { Node } from "../node/node.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { CopyState } from "../volume/copy-state.ts";
 import type { VolumeMark } from "../volume/mark.ts";
 import type { VolumeIds } from "../volume/volume-ids.ts";

@@ -1,5 +1,5 @@
-import { invalid } from "../../base/error.ts";
 import type { RouteTls } from "../labels/table/route-values.ts";
+import { invalid } from "../shared/error.ts";
 import { getAllHosts, getRouteLabel, type HttpRoute } from "./route.ts";
 
 /** The TCP ports of the proxy. They are reserved on all nodes while any route exists. */

@@ -1,4 +1,4 @@
-import type { ServiceId, TaskId } from "../../base/id.ts";
+import type { ServiceId, TaskId } from "../shared/id.ts";
 import type { HttpRoute } from "./route.ts";
 
 /*

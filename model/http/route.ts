@@ -1,8 +1,8 @@
-import { invalid } from "../../base/error.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { parseDeclared, type ValueOf } from "../labels/table/read.ts";
 import { type RouteKey, routeSettings } from "../labels/table/route.ts";
 import type { RouteTls } from "../labels/table/route-values.ts";
+import { invalid } from "../shared/error.ts";
 import type { RouteOptions } from "./route-options.ts";
 
 /**

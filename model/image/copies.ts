@@ -1,6 +1,6 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
 import type { Node } from "../node/node.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { StoredImage } from "./image.ts";
 
 /** The number of available nodes that must have each image. */

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
+import type { NodeId } from "../shared/id.ts";
 
 /**
  * The metadata of an image in the cluster's image store. The blobs are stored as files on the nodes listed in

@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { BlobDescriptor } from "./image.ts";
 
 /**

@@ -1,7 +1,7 @@
-import { invalid } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 import { parseLabel } from "./table/read.ts";
 
 /** A service's affinity and anti-affinity rules, parsed from its labels. */

@@ -1,8 +1,8 @@
 import { assertPresent } from "../../base/assert.ts";
-import { invalid } from "../../base/error.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { isJob } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
 import { parseLabel } from "./table/read.ts";
 
 /*

@@ -1,5 +1,5 @@
-import { invalid } from "../../base/error.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { invalid } from "../shared/error.ts";
 import { isServiceLabel, skeinLabelPrefix, validateLabelLength } from "./registry.ts";
 import { containerLabels, type Device } from "./table/container.ts";
 import { getLabel, validateValues } from "./table/read.ts";

@@ -1,11 +1,11 @@
-import { invalid } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { rejectConflictingRoutes } from "../http/claims.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
 import { validateReleaseLabels } from "../release/validate.ts";
 import { isJob } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 import { validateVolumeMove } from "../volume/move-labels.ts";
 import { validateAffinity } from "./affinity.ts";
 import { validateChecks } from "./checks.ts";

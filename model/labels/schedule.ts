@@ -1,8 +1,9 @@
 import { Cron as Croner } from "croner";
 import type { Instant } from "../../base/clock.ts";
-import { getErrorMessage, invalid } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { invalid } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 import { parseLabel } from "./table/read.ts";
 
 export interface Cron {

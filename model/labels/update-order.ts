@@ -1,7 +1,7 @@
-import { invalid } from "../../base/error.ts";
 import { mountsData } from "../service/mount-kind.ts";
 import { getMode, isJob } from "../service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
 import { minAvailableLabel } from "./min-available.ts";
 import { getServiceSettings } from "./settings.ts";
 import { keepsVolumes } from "./volume-affinity.ts";

@@ -1,9 +1,9 @@
-import { asId, type NodeId } from "../../base/id.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import type { Node } from "../node/node.ts";
 import type { TaskSpec } from "../service/spec.ts";
+import { asId, type NodeId } from "../shared/id.ts";
 
 /**
  * The names of the swarm-wide encryption settings. The settings are stored as labels in the swarm spec, because Docker

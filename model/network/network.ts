@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NetworkId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
+import type { NetworkId } from "../shared/id.ts";
 import type { ExtraSubnets } from "./addressing.ts";
 
 /** A swarm-scoped network. */

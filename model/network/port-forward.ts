@@ -1,4 +1,4 @@
-import type { TaskId } from "../../base/id.ts";
+import type { TaskId } from "../shared/id.ts";
 
 /**
  * The kind of channel that connects to a TCP port of a task. The node sends one byte after it has connected to the

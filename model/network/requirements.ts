@@ -1,4 +1,3 @@
-import { asId, type NodeId } from "../../base/id.ts";
 import { getFamily } from "../../base/ip/address.ts";
 import type { View } from "../cluster/view.ts";
 import { findCondition } from "../node/condition.ts";
@@ -6,6 +5,7 @@ import { formatCause } from "../node/condition-message.ts";
 import type { Node } from "../node/node.ts";
 import { connectsThroughNat, findFallbackManager, getUnreachableReason } from "../node/reachability.ts";
 import type { PortConfig, TaskSpec } from "../service/spec.ts";
+import { asId, type NodeId } from "../shared/id.ts";
 import { minIpv6Mtu } from "./addressing.ts";
 import {
   getEncryptionProblem,

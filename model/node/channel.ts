@@ -1,5 +1,5 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
+import type { NodeId } from "../shared/id.ts";
 
 /*
  * A channel is an authenticated byte stream from a node or manager to a named handler on a target node. Workers have no

@@ -1,5 +1,5 @@
-import type { NodeId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { Node } from "./node.ts";
 
 /** Tolerates a corrupt row, because messages about a quarantined node name it. */

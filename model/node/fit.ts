@@ -1,4 +1,4 @@
-import type { NodeId } from "../../base/id.ts";
+import type { NodeId } from "../shared/id.ts";
 
 /** Explains whether a node could run the next task of a service. */
 export interface NodePlacementResult {

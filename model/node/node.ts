@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
 import type { ProxyHealth } from "../http/node-status.ts";
 import type { NodeEncryption } from "../network/encryption.ts";
 import type { GenericResource } from "../service/spec.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { ClockSkew } from "./clock-skew.ts";
 
 export type Role = "worker" | "manager";

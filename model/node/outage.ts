@@ -1,4 +1,4 @@
-import type { NodeId, ServiceId } from "../../base/id.ts";
+import type { NodeId, ServiceId } from "../shared/id.ts";
 
 /** The predicted effect of a node outage on one service. */
 export interface ServiceOutage {

@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../shared/error.ts";
 
 /** Sends requests from the leader to a single node over its session. Use it through a `NodeQuery`. */
 export interface NodeClient {

@@ -1,4 +1,3 @@
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../backup/run.ts";
 import type { Change, Rows, View } from "../cluster/view.ts";
 import { stackLabel } from "../labels/affinity.ts";
@@ -8,6 +7,7 @@ import { releaseLabels } from "../release/release-command.ts";
 import type { Service } from "../service/service.ts";
 import { findSlotLock } from "../service/slot-lock.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import type { NodeId, ServiceId } from "../shared/id.ts";
 import { isSwitching } from "../stack/compose-takeover.ts";
 import { findUnfinishedRevision } from "../stack/stack.ts";
 import { isCommand } from "../task/role.ts";

@@ -1,6 +1,6 @@
 import { nanosPerMs } from "../../base/clock.ts";
-import { invalid } from "../../base/error.ts";
 import type { CaConfig, ExternalCa } from "../cluster/cluster.ts";
+import { invalid } from "../shared/error.ts";
 import { boundedString, choice, count, type Field, integer, labels, list, objectSchema } from "./schema.ts";
 
 const minCertExpiry = 3_600_000 * nanosPerMs;

@@ -1,5 +1,5 @@
-import { invalid } from "../../base/error.ts";
 import { type ClaimRule, isGithubIssuer, type OidcProvider } from "../cluster/oidc.ts";
+import { invalid } from "../shared/error.ts";
 
 const claimsMax = 20;
 

@@ -1,8 +1,8 @@
-import { invalid, notImplemented } from "../../base/error.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
 import { validateContainerLabels } from "../labels/container.ts";
 import { getContainerPath } from "../service/container-file.ts";
 import type { ContainerSpec, FileTarget, Healthcheck } from "../service/spec.ts";
+import { invalid, notImplemented } from "../shared/error.ts";
 import { isImageReference } from "./image-reference.ts";
 import { invalidField } from "./invalid-field.ts";
 import { validateKernelSettings } from "./kernel-check.ts";

@@ -1,4 +1,3 @@
-import { limits } from "../../base/limit.ts";
 import type {
   ConfigReference,
   ContainerSpec,
@@ -8,6 +7,7 @@ import type {
   Privileges,
   SecretReference,
 } from "../service/spec.ts";
+import { limits } from "../shared/limit.ts";
 import {
   boundedString,
   choice,

@@ -1,8 +1,8 @@
 import { type Instant, nanosPerMs } from "../../base/clock.ts";
-import { invalid } from "../../base/error.ts";
 import { type AccessRole, accessRoles, type Grant } from "../cluster/access.ts";
 import type { OidcProvider } from "../cluster/oidc.ts";
 import { validateCallerName, validateGrantedStack } from "../shared/access-name.ts";
+import { invalid } from "../shared/error.ts";
 import { parseClaimRule } from "./claim-rule.ts";
 import { choice, count, flag, labels, list, objectSchema, type Parsed, readDocument, text } from "./schema.ts";
 

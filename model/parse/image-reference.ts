@@ -1,4 +1,4 @@
-import { limits } from "../../base/limit.ts";
+import { limits } from "../shared/limit.ts";
 
 const maxNameLength = 255;
 const pathComponent = "[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*";

@@ -1,4 +1,3 @@
-import { invalid } from "../../base/error.ts";
 import { isIpAddress, isIpv4Block, isIpv6Block } from "../../base/ip/address.ts";
 import {
   capitalize,
@@ -12,6 +11,7 @@ import {
   tsigAlgorithms,
 } from "../http/ingress.ts";
 import { parseServerAddress } from "../http/server-address.ts";
+import { invalid } from "../shared/error.ts";
 import { boundedString, list } from "./schema.ts";
 
 interface Rule {

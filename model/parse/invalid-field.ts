@@ -1,4 +1,4 @@
-import { invalid, type SkeinError } from "../../base/error.ts";
+import { invalid, type SkeinError } from "../shared/error.ts";
 
 /** Values in error messages are truncated to this length, because a value may be an entire file. */
 const maxDisplayLength = 100;

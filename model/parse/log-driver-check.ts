@@ -1,6 +1,6 @@
-import { invalid } from "../../base/error.ts";
 import { parseSize } from "../../base/size.ts";
 import type { TaskSpec } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
 
 /**
  * Throws INVALID for options that Docker's built-in log drivers never accept. Unknown drivers are allowed because they

@@ -1,5 +1,5 @@
-import { invalid, notImplemented } from "../../base/error.ts";
 import type { Mount } from "../service/spec.ts";
+import { invalid, notImplemented } from "../shared/error.ts";
 import { cleanPath, isAbsolutePath } from "./path.ts";
 
 /** Throws INVALID for mounts that every engine rejects, and 501 for mount types that Skein does not support. */

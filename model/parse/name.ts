@@ -1,5 +1,5 @@
-import { invalid } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
+import { invalid } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 
 /** Throws INVALID unless `name` is a valid service or network name: a single DNS label, with underscores allowed. */
 export function validateName(name: string): void {

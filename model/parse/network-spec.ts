@@ -1,9 +1,9 @@
-import { invalid, notImplemented, SkeinError } from "../../base/error.ts";
 import { isIpv4, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
-import { limits } from "../../base/limit.ts";
 import { getIpamConfigs, minIpv6Mtu, requestsIpv6 } from "../network/addressing.ts";
 import { localDrivers } from "../network/local.ts";
 import type { NetworkSpec } from "../network/network.ts";
+import { invalid, notImplemented, SkeinError } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 import { validateName } from "./name.ts";
 import { flag, keepZero, labels, list, objectSchema, readDocument, text } from "./schema.ts";
 

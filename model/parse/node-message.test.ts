@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { SkeinError } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
 import type { NodeDescription } from "../node/node.ts";
+import { SkeinError } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 import { parseDataPathAddress, parseDescription, parseReport } from "./node-message.ts";
 
 const bytes = (value) => Buffer.from(JSON.stringify(value));

@@ -1,6 +1,5 @@
-import { badRequest, getErrorMessage } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { isHostAddress, isIpv4, isIpv4Block } from "../../base/ip/address.ts";
-import { limits } from "../../base/limit.ts";
 import { toPrintable } from "../../base/printable.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { FailingRoute, ProxyHealth, Rejection } from "../http/node-status.ts";
@@ -8,6 +7,8 @@ import { encryptionPhases, isWireguardKey, type NodeEncryption } from "../networ
 import type { NodeDescription } from "../node/node.ts";
 import { meshReachabilityValues } from "../node/reachability.ts";
 import type { GenericResource, PortConfig } from "../service/spec.ts";
+import { badRequest } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 import type { TaskReport } from "../task/assignment.ts";
 import type { CheckResult, CheckResults } from "../task/checks.ts";
 import { type ClosedPorts, maxReportedListeners } from "../task/closed-ports.ts";

@@ -1,6 +1,4 @@
 import type { Instant } from "../../base/clock.ts";
-import { SkeinError } from "../../base/error.ts";
-import type { TaskId } from "../../base/id.ts";
 import type { DirectoryInfo, DirectoryQuery, FilesQuery, FilesReply } from "../backup/directory.ts";
 import type { JobPoll, JobReport, Snapshot, SnapshotQuery, StateChunk } from "../backup/job.ts";
 import type { RepositoryAccess } from "../backup/target.ts";
@@ -20,6 +18,8 @@ import type { DaemonLogReply, DaemonLogRequest } from "../logs/daemon-log.ts";
 import type { DoctorStep, ProbeResult } from "../network/doctor.ts";
 import type { ChannelQuery } from "../node/channel.ts";
 import { NodeQuery } from "../node/query.ts";
+import { SkeinError } from "../shared/error.ts";
+import type { TaskId } from "../shared/id.ts";
 import type { ComposeProject, TakeoverOperation, UnusedComposeVolume } from "../stack/compose-takeover.ts";
 import type { DrainRequest, ProxyDrainRequest } from "../task/drain.ts";
 import type { CurrentUsage, HistoricalUsage } from "../usage/usage.ts";

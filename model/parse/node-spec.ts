@@ -1,7 +1,7 @@
-import { SkeinError } from "../../base/error.ts";
 import { nodeLabels } from "../labels/table/cluster.ts";
 import { validateValues } from "../labels/table/read.ts";
 import type { Availability, NodeSpec, Role } from "../node/node.ts";
+import { SkeinError } from "../shared/error.ts";
 import { keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Parses and validates the body of `POST /nodes/{id}/update`. Role and availability are required, as in Docker. */

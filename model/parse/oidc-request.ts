@@ -1,7 +1,7 @@
 import { nanosPerMs } from "../../base/clock.ts";
-import { invalid } from "../../base/error.ts";
 import type { LoginRequest } from "../api/login.ts";
 import type { OidcProvider } from "../cluster/oidc.ts";
+import { invalid } from "../shared/error.ts";
 import { parseIssuer } from "./claim-rule.ts";
 import { boundedString, choice, count, list, objectSchema, readDocument, text } from "./schema.ts";
 

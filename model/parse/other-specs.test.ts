@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../shared/error.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "./network-spec.ts";
 import { parseNodeSpec } from "./node-spec.ts";
 import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "./secret-spec.ts";

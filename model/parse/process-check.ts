@@ -1,5 +1,5 @@
-import { invalid } from "../../base/error.ts";
 import type { ContainerSpec } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
 import { invalidField } from "./invalid-field.ts";
 import { isAbsolutePath } from "./path.ts";
 

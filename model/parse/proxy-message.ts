@@ -1,6 +1,6 @@
-import { SkeinError } from "../../base/error.ts";
 import { accessLogTailMax } from "../api/route-responses.ts";
 import type { AccessLogEntry, ProxyUpdateStatus, RouteStatistics } from "../http/node-status.ts";
+import { SkeinError } from "../shared/error.ts";
 import { sanitizeText } from "./node-message.ts";
 import { decimal, type Field, flag, list, objectSchema, type Parsed, readDocument, text } from "./schema.ts";
 

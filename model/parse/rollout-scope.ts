@@ -1,5 +1,5 @@
-import { invalid } from "../../base/error.ts";
 import type { RolloutScope } from "../api/rollout-responses.ts";
+import { invalid } from "../shared/error.ts";
 import { count, flag, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
 
 type Scope = { readonly [Key in keyof RolloutScope]: NonNullable<RolloutScope[Key]> };

@@ -1,6 +1,6 @@
-import { SkeinError } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { SkeinError } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 
 /*
  * Parses user JSON the way Docker does. Keys are case-insensitive and unknown keys are ignored. Null and zero values

@@ -1,6 +1,6 @@
 import { isBase64 } from "../../base/bytes.ts";
-import { invalid } from "../../base/error.ts";
 import type { Privileges } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
 import { invalidField } from "./invalid-field.ts";
 
 /** Throws INVALID if the profile does not match the mode, or if no engine could parse it. */

@@ -1,7 +1,7 @@
 import { isBase64 } from "../../base/bytes.ts";
-import { invalid, notImplemented, SkeinError } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
+import { invalid, notImplemented, SkeinError } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 import { boundedString, keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Parses the body of a request that creates or updates a secret or config. */

@@ -1,9 +1,9 @@
-import { invalid, SkeinError } from "../../base/error.ts";
-import { asId } from "../../base/id.ts";
 import { validateServiceLabels } from "../labels/registry.ts";
 import { parseNodeLossPolicy } from "../labels/service.ts";
 import { isJob } from "../service/service.ts";
 import type { EndpointSpec, Resources, ServiceMode, ServiceSpec, TaskSpec, UpdateConfig } from "../service/spec.ts";
+import { invalid, SkeinError } from "../shared/error.ts";
+import { asId } from "../shared/id.ts";
 import { expandTemplates } from "../template/expand.ts";
 import { validateContainerSpec, validateExpandedSpec } from "./container-check.ts";
 import { validateLogDriver } from "./log-driver-check.ts";

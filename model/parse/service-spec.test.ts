@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../shared/error.ts";
 import { validateServiceSpec } from "./service-check.ts";
 import { parseServiceSpec } from "./service-spec.ts";
 

@@ -1,4 +1,3 @@
-import { limits } from "../../base/limit.ts";
 import type {
   EndpointSpec,
   GenericResource,
@@ -14,6 +13,7 @@ import type {
   TaskSpec,
   UpdateConfig,
 } from "../service/spec.ts";
+import { limits } from "../shared/limit.ts";
 import { containerSpec } from "./container-spec.ts";
 import {
   boundedString,

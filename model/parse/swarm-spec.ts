@@ -1,9 +1,9 @@
 import { nanosPerMs } from "../../base/clock.ts";
-import { invalid, notImplemented } from "../../base/error.ts";
-import { times } from "../../base/limit.ts";
 import type { SwarmSpec } from "../cluster/cluster.ts";
 import { swarmLabels } from "../labels/table/cluster.ts";
 import { validateValues } from "../labels/table/read.ts";
+import { invalid, notImplemented } from "../shared/error.ts";
+import { times } from "../shared/limit.ts";
 import { createCaConfigSchema, defaultCaConfig, validateCaConfig } from "./ca-config.ts";
 import { count, type Field, flag, integer, keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 

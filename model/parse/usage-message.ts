@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../shared/error.ts";
 import { maxSeries } from "../usage/history.ts";
 import { buildUsage } from "../usage/track.ts";
 import type { Counters, CurrentUsage, HistoricalUsage, PackedSeries, PackedTrack, Usage } from "../usage/usage.ts";

@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { VolumeIdentity } from "../cluster/volume.ts";
 import { NodeQuery } from "../node/query.ts";
+import type { NodeId } from "../shared/id.ts";
 import { parseStrings } from "./move-message.ts";
 
 export interface RemovalRequest extends VolumeIdentity {

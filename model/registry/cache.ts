@@ -1,6 +1,6 @@
-import type { TaskId } from "../../base/id.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { BlobDescriptor, ImagePlatform } from "../image/image.ts";
+import type { TaskId } from "../shared/id.ts";
 
 /*
  * The image cache downloads each image from its external registry only once, and keeps it in the cluster's image store.

@@ -1,6 +1,6 @@
-import { invalid } from "../../base/error.ts";
 import { type BlobDescriptor, type ImageContent, type ImagePlatform, isDigest, mediaTypes } from "../image/image.ts";
 import { imageLimits } from "../image/limits.ts";
+import { invalid } from "../shared/error.ts";
 
 /*
  * Parses manifests from external registries, which are untrusted input. Every function throws INVALID for an image that

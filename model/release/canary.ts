@@ -1,6 +1,6 @@
-import { invalid } from "../../base/error.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { parseLabel } from "../labels/table/read.ts";
+import { invalid } from "../shared/error.ts";
 
 /**
  * Service labels for canary and blue-green updates. Such an update starts extra tasks with the new spec, and then waits

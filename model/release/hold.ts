@@ -1,10 +1,10 @@
 import { omit } from "../../base/collections.ts";
-import type { TaskId } from "../../base/id.ts";
 import { withBackupLabelsFrom } from "../backup/held-labels.ts";
 import type { View } from "../cluster/view.ts";
 import { isSameRegistry } from "../service/registry-auth.ts";
 import type { ConfiguredService, Service, TaskConfig, UpdateStatus } from "../service/service.ts";
 import type { ServiceSpec, TaskSpec } from "../service/spec.ts";
+import type { TaskId } from "../shared/id.ts";
 import { isCommand } from "../task/role.ts";
 import { isTerminal, type Task } from "../task/task.ts";
 

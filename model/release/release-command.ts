@@ -1,7 +1,7 @@
-import { invalid } from "../../base/error.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { parseLabel } from "../labels/table/read.ts";
 import type { ServiceSpec, TaskSpec } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
 
 /** Service labels for the release command. This command runs once with the new image, before any task is replaced. */
 export const releaseLabels = {

@@ -1,5 +1,4 @@
 import type { Instant } from "../../base/clock.ts";
-import type { TaskId } from "../../base/id.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { producesSameTasks } from "../service/canonical-spec.ts";
 import {
@@ -10,6 +9,7 @@ import {
   type UpdateStatus,
 } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import type { TaskId } from "../shared/id.ts";
 import { countCanaries } from "./canary.ts";
 import { getRequestedService, type HeldService, type HeldUpdateStatus } from "./hold.ts";
 

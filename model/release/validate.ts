@@ -1,10 +1,10 @@
-import { invalid } from "../../base/error.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { keepsVolumes, volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { isDataMount } from "../service/mount-kind.ts";
 import { getMode } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
 import { type Canary, canaryLabels } from "./canary.ts";
 import { type ReleaseCommand, releaseLabels } from "./release-command.ts";
 

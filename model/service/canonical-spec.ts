@@ -1,5 +1,5 @@
 import { nanosPerMs } from "../../base/clock.ts";
-import { times } from "../../base/limit.ts";
+import { times } from "../shared/limit.ts";
 import { getStopGraceMs } from "./data-priority.ts";
 import { tolerateInvalidSpec } from "./invalid-spec.ts";
 import { getMode } from "./service.ts";

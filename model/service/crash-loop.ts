@@ -1,7 +1,7 @@
 import { type Instant, never } from "../../base/clock.ts";
-import { times } from "../../base/limit.ts";
 import { getNodeVolumeSources } from "../labels/volume-affinity.ts";
 import { getRequestedService } from "../release/hold.ts";
+import { times } from "../shared/limit.ts";
 import { isWithinHostRecovery } from "../task/host-recovery.ts";
 import { isStartFailure } from "../task/start-failure.ts";
 import { compareByAge, isAvailable, type Task } from "../task/task.ts";

@@ -1,5 +1,5 @@
 import { nanosPerMs } from "../../base/clock.ts";
-import { times } from "../../base/limit.ts";
+import { times } from "../shared/limit.ts";
 import { writesFiles } from "./mount-kind.ts";
 import type { ContainerSpec } from "./spec.ts";
 

@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import { limits } from "../../base/limit.ts";
+import { limits } from "../shared/limit.ts";
 
 /** The state of a scheduled job. Stored with the service so that a new leader can resume the schedule. */
 export interface JobRuns {

@@ -1,5 +1,5 @@
 import { nanosPerMs } from "../../base/clock.ts";
-import { times } from "../../base/limit.ts";
+import { times } from "../shared/limit.ts";
 import type { UpdateConfig } from "./spec.ts";
 
 /** Returns how long a new task must keep running before its update counts it as successful. */

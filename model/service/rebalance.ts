@@ -1,10 +1,10 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import { rebalanceLabel } from "../labels/service.ts";
 import { getServiceSettings } from "../labels/settings.ts";
 import { getUpdateOperation } from "../operation/operation.ts";
 import { overlap } from "../operation/overlap.ts";
 import { getServingService, isHeld } from "../release/hold.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { Task } from "../task/task.ts";
 import { writesFiles } from "./mount-kind.ts";
 import { getMode, type Service } from "./service.ts";

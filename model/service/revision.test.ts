@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
-import { limits } from "../../base/limit.ts";
 import { newMeta } from "../cluster/meta.ts";
+import { asId } from "../shared/id.ts";
+import { limits } from "../shared/limit.ts";
 import { getCurrentRevision, getRevisionsAfterRollback, getRevisionsAfterUpdate, listRevisions } from "./revision.ts";
 import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";

@@ -1,10 +1,10 @@
 import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
-import { limits } from "../../base/limit.ts";
 import { parseAutoscale, withReplicas } from "../labels/features/autoscaling.ts";
 import { recordedLabels } from "../labels/stack.ts";
 import { isStopped, keepRunning, withStoppedLabel } from "../labels/stopped.ts";
 import { getRequestedService } from "../release/hold.ts";
+import { limits } from "../shared/limit.ts";
 import { recordRollback } from "./follow.ts";
 import { isSameRegistry } from "./registry-auth.ts";
 import type { ConfiguredService, Service } from "./service.ts";

@@ -1,6 +1,6 @@
-import { invalid } from "../../base/error.ts";
-import { limits } from "../../base/limit.ts";
 import { validateLabelGroups } from "../labels/registry.ts";
+import { invalid } from "../shared/error.ts";
+import { limits } from "../shared/limit.ts";
 import type { ServiceSpec } from "./spec.ts";
 
 /**

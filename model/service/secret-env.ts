@@ -1,6 +1,6 @@
-import { limits } from "../../base/limit.ts";
 import { lex } from "../../base/template/lex.ts";
 import { TemplateError } from "../../base/template/problem.ts";
+import { limits } from "../shared/limit.ts";
 import type { ContainerSpec } from "./spec.ts";
 
 /*

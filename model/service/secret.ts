@@ -1,5 +1,5 @@
-import type { ConfigId, SecretId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
+import type { ConfigId, SecretId } from "../shared/id.ts";
 
 export interface Secret {
   readonly id: SecretId;

@@ -1,8 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NetworkId, NodeId, ServiceId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { ScaleState } from "../labels/features/autoscaling.ts";
 import type { UpdateHold } from "../release/hold.ts";
+import type { NetworkId, NodeId, ServiceId } from "../shared/id.ts";
 import type { StandaloneState } from "../task/standalone.ts";
 import type { VolumeMove } from "../volume/move.ts";
 import type { Failover } from "../volume/standby.ts";

@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import type { TaskId } from "../../base/id.ts";
+import type { TaskId } from "../shared/id.ts";
 import type { Task } from "../task/task.ts";
 import type { Service } from "./service.ts";
 

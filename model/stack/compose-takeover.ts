@@ -1,10 +1,10 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import { isAnonymousVolumeName } from "../cluster/volume.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import type { composeSettingsSchema, unusedComposeVolumeSchema } from "../parse/compose-message.ts";
 import type { Parsed } from "../parse/schema.ts";
 import type { PortConfig } from "../service/spec.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import type { NamedLabels } from "./spec.ts";
 import type { StackView } from "./stack.ts";

@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import type { previewOptionsSchema } from "../parse/preview-options.ts";
 import type { Parsed } from "../parse/schema.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { Stack, StackView } from "./stack.ts";
 
 /*

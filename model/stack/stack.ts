@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
-import type { GrantId, ServiceId } from "../../base/id.ts";
 import type { Caller } from "../cluster/access.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import type { GrantId, ServiceId } from "../shared/id.ts";
 import type { StackAction } from "./action.ts";
 import type {
   StackDeployRequest,
@@ -15,7 +15,7 @@ import type {
   StackRevisionSummary,
 } from "./api.ts";
 import type { ComposeTakeover } from "./compose-takeover.ts";
-import type { DeployStep } from "./order.ts";
+import type { DeployStep } from "./deploy-step.ts";
 import type { Preview } from "./preview.ts";
 
 /** The history of a stack, whose name is the ID. Every step of a deploy writes this row, so it holds no specs. */

@@ -1,4 +1,3 @@
-import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { BackupJobItem } from "../backup/job.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ProxyItem } from "../http/proxy-items.ts";
@@ -7,6 +6,7 @@ import type { Checks } from "../labels/checks.ts";
 import type { ExtraSubnets } from "../network/addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { NetworkId, NodeId, ServiceId, TaskId } from "../shared/id.ts";
 import type { DataMount } from "../volume/data-mount.ts";
 import type { RefreshCount } from "../volume/refresh-count.ts";
 import type { UsedVolume } from "../volume/used-volume.ts";

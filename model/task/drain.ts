@@ -1,4 +1,4 @@
-import type { TaskId } from "../../base/id.ts";
+import type { TaskId } from "../shared/id.ts";
 
 export interface DrainRequest {
   readonly taskIds: readonly TaskId[];

@@ -1,6 +1,6 @@
-import { times } from "../../base/limit.ts";
 import type { ContainerSpec } from "../service/spec.ts";
 import { isSame } from "../service/spec-equality.ts";
+import { times } from "../shared/limit.ts";
 import { isCommand } from "./role.ts";
 import type { Task } from "./task.ts";
 

@@ -1,5 +1,5 @@
-import { asId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
+import { asId } from "../shared/id.ts";
 import type { Task } from "./task.ts";
 
 /** Shorter values, such as "true" or "5432", also occur in ordinary text. */

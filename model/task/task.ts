@@ -1,8 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
 import { isDiskFullError } from "../node/full-disk.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { NetworkId, NodeId, ServiceId, TaskId } from "../shared/id.ts";
 import type { DataMount } from "../volume/data-mount.ts";
 import type { CheckStatuses } from "./checks.ts";
 import type { ClosedPorts } from "./closed-ports.ts";

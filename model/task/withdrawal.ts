@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
+import type { NodeId } from "../shared/id.ts";
 
 /** Marks the tasks of a member whose node is faulty. manager/plan/reconcile/withdrawal.ts has the rules. */
 export interface Withdrawal {

@@ -1,5 +1,5 @@
-import type { NodeId } from "../../base/id.ts";
 import { formatTaskName } from "../service/service.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import type { Struct } from "./value.ts";
 

@@ -1,8 +1,8 @@
-import { limits } from "../../base/limit.ts";
 import { type Dialect, evaluateParts } from "../../base/template/evaluator.ts";
 import type { TokenBudget } from "../../base/template/lex.ts";
 import { parseTemplate } from "../../base/template/parse.ts";
 import { TemplateError } from "../../base/template/problem.ts";
+import { limits } from "../shared/limit.ts";
 import { builtins, type Functions, isTrue } from "./functions.ts";
 import { createOutputTooLongError, formatValue, type Value } from "./value.ts";
 

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { SkeinError } from "../../base/error.ts";
-import { asId } from "../../base/id.ts";
 import { sampleTask, taskWith } from "../../worker/test/sample.ts";
+import { SkeinError } from "../shared/error.ts";
+import { asId } from "../shared/id.ts";
 import { createTemplateContext, type TemplateNode } from "./context.ts";
 import { expandTemplates, expandText } from "./expand.ts";
 

@@ -1,8 +1,8 @@
-import { invalid } from "../../base/error.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { callsSecretFunction } from "../service/secret-env.ts";
 import type { ContainerSpec, Mount, SecretReference, TaskSpec } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "./context.ts";
 import { type Budget, createBudget, evaluateTemplate } from "./evaluate.ts";

@@ -1,5 +1,5 @@
-import { limits } from "../../base/limit.ts";
 import { TemplateError } from "../../base/template/problem.ts";
+import { limits } from "../shared/limit.ts";
 import { sprintf } from "./printf.ts";
 import { createOutputTooLongError, formatValue, type Value } from "./value.ts";
 

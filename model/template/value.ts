@@ -1,5 +1,5 @@
-import { limits } from "../../base/limit.ts";
 import { TemplateError } from "../../base/template/problem.ts";
+import { limits } from "../shared/limit.ts";
 
 /** A template value. A struct is a plain object. Reading a missing struct field or map key is an error. */
 export type Value = string | number | boolean | undefined | ReadonlyMap<string, Value> | Struct;

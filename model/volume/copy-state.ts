@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { Volume } from "../cluster/volume.ts";
+import type { NodeId, ServiceId } from "../shared/id.ts";
 import type { Standby } from "./standby.ts";
 
 /**

@@ -1,9 +1,9 @@
-import { invalid } from "../../base/error.ts";
 import { getStandbyPolicy } from "../labels/features/standby.ts";
 import { getLabel } from "../labels/table/read.ts";
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { getMode } from "../service/service.ts";
 import type { ServiceSpec } from "../service/spec.ts";
+import { invalid } from "../shared/error.ts";
 
 /** Service label: with `on`, the service's volumes are moved to another node when their node is drained. */
 const volumeMoveLabel = "skein.volume-move";

@@ -1,6 +1,6 @@
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { moveProgressSchema, outsideDataReportSchema, sourceReportSchema } from "../parse/move-message.ts";
 import type { Parsed } from "../parse/schema.ts";
+import type { NodeId, ServiceId } from "../shared/id.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import { isHostPath } from "./data-mount.ts";
 import { fromVolumeName, toVolumeName } from "./path-name.ts";

@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
+import type { NodeId, ServiceId } from "../shared/id.ts";
 
 /** The result of a service's last move. The next move deletes it. A move in progress is a `MoveSwitch`. */
 export interface VolumeMove {

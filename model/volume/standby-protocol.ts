@@ -1,5 +1,4 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId } from "../../base/id.ts";
 import type { Parsed } from "../parse/schema.ts";
 import type {
   captureReportSchema,
@@ -9,6 +8,7 @@ import type {
   storageReportSchema,
   storedCopySchema,
 } from "../parse/standby-message.ts";
+import type { NodeId } from "../shared/id.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import type { ExistingVolumes, TransferRequest } from "./move-protocol.ts";
 import type { RefreshCount } from "./refresh-count.ts";

@@ -1,8 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
-import { asId, type NodeId, type ServiceId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { View } from "../cluster/view.ts";
 import type { Service } from "../service/service.ts";
+import { asId, type NodeId, type ServiceId } from "../shared/id.ts";
 import { getStandbyState } from "./copy-state.ts";
 import type { RefreshCount } from "./refresh-count.ts";
 

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
 import type { View } from "../cluster/view.ts";
+import type { NodeId, ServiceId } from "../shared/id.ts";
 import type { MoveReturn } from "./move.ts";
 import type { Failover } from "./standby.ts";
 

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { isLoopback } from "./hosts.ts";
 
 /**

@@ -1,8 +1,8 @@
-import { times } from "../../base/limit.ts";
 import type { Api } from "../../manager/api/api.ts";
 import { type ApiResponse, bufferResponse, type Call } from "../../manager/api/call.ts";
 import { decodeForwardedCall } from "../../manager/api/forwarding/forwarded-call.ts";
 import type { Caller } from "../../model/cluster/access.ts";
+import { times } from "../../model/shared/limit.ts";
 
 /** Calls an internal route with the manager's own permissions, and with the user as the author. */
 export function callLeader(

@@ -1,5 +1,5 @@
 import { BlockList, isIP, isIPv4, isIPv6 } from "node:net";
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 /** An additional address that the API listens on. */
 export type Host =

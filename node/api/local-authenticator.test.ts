@@ -3,10 +3,10 @@ import { Agent, createServer, request } from "node:http";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { FakeManager, sample } from "../../manager/api/test/fake-manager.ts";
 import { FakeNode } from "../../manager/api/test/fake-node.ts";
 import type { Caller } from "../../model/cluster/access.ts";
+import { asId } from "../../model/shared/id.ts";
 import { createLocalAuthenticator, getPeerName } from "./local-authenticator.ts";
 
 describe("over a real socket", () => {

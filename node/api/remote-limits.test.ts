@@ -4,7 +4,7 @@ import tls from "node:tls";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
-vi.mock(import("../../base/limit.ts"), async (original) => {
+vi.mock(import("../../model/shared/limit.ts"), async (original) => {
   const { limits, ...rest } = await original();
   return { ...rest, limits: { ...limits, anonymousConnectionsMax: 3, connectionsPerCallerMax: 2 } };
 });

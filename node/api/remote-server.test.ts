@@ -3,8 +3,8 @@ import { type IncomingMessage, request as plainRequest, type RequestOptions } fr
 import { connect } from "node:net";
 import tls from "node:tls";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { SkeinError } from "../../base/error.ts";
 import type { Grant } from "../../model/cluster/access.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { type ClientFiles, openTlsRequest, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
 let endpoint: RemoteEndpoint;

@@ -1,10 +1,11 @@
 import type { Server } from "node:http";
 import type { Clock, Random } from "../../base/clock.ts";
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { Api } from "../../manager/api/api.ts";
 import type { CertificateSource } from "../../manager/api/http/tls-server.ts";
 import type { Grant } from "../../model/cluster/access.ts";
 import type { View } from "../../model/cluster/view.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import type { Logger } from "../log.ts";
 import { ApiAuthenticator, type ApiAuthenticatorOptions } from "./authenticator.ts";
 import { callLeader } from "./call-leader.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { badRequest } from "../../base/error.ts";
+import { badRequest } from "../../model/shared/error.ts";
 import { type Host, parseHost } from "./hosts.ts";
 
 /** The additional addresses of the API, and the authentication settings for their clients. */

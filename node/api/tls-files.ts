@@ -1,7 +1,8 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { ServerCertificate } from "../../manager/api/http/tls-server.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import type { TlsFiles } from "./remote-settings.ts";
 
 /**

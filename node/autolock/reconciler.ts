@@ -1,4 +1,4 @@
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { CommittedChange } from "../../manager/api/backend.ts";
@@ -6,6 +6,7 @@ import { getManagerAddresses } from "../../manager/io/membership/addresses.ts";
 import type { Store } from "../../manager/io/store.ts";
 import { getActiveUnlockKeys } from "../../model/cluster/unlock-keys.ts";
 import type { Node } from "../../model/node/node.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import type { Logger } from "../log.ts";
 import type { DiskLock, Identity } from "../state/identity.ts";
 

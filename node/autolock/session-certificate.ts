@@ -1,6 +1,5 @@
 import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
-import type { NodeId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import { watchClockJumps } from "../../base/io/clock-jump.ts";
 import { getApiChain } from "../../manager/ca/api-chain.ts";
@@ -12,6 +11,7 @@ import type { Credentials } from "../../manager/io/rpc/trust.ts";
 import type { Store } from "../../manager/io/store.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import type { Logger } from "../log.ts";
 import type { MemoryCredentials } from "./memory-credentials.ts";
 

@@ -1,9 +1,10 @@
 import { randomBytes } from "node:crypto";
-import { type ErrorCode, getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { createProof, fingerprintUnlockKey, unseal } from "../../manager/ca/io/seal.ts";
 import { callOnce } from "../../manager/io/rpc/calls.ts";
 import { createAnonymousChannel } from "../../manager/io/rpc/trust.ts";
+import { type ErrorCode, SkeinError } from "../../model/shared/error.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { fromServiceError } from "../../proto/grpc-error.ts";
 import { authority } from "../../proto/rpc.ts";

@@ -1,6 +1,5 @@
 import * as grpc from "@grpc/grpc-js";
 import { afterEach, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { realClock, realRandom } from "../../base/io/real.ts";
 import { createRoot, Issuer, type Root, signNode } from "../../manager/ca/io/certificate.ts";
 import { generateKey, getPublicKey } from "../../manager/ca/io/key.ts";
@@ -9,6 +8,7 @@ import { createJoinToken } from "../../manager/ca/join-token.ts";
 import { ManagerListener } from "../../manager/io/rpc/listener.ts";
 import { Trust } from "../../manager/io/rpc/trust.ts";
 import type { Role } from "../../model/node/node.ts";
+import { asId } from "../../model/shared/id.ts";
 import { authority, managers } from "../../proto/rpc.ts";
 import { freePort } from "../../test/cluster/harness/cluster.ts";
 import { enroll } from "./enroll.ts";

@@ -1,6 +1,4 @@
 import { X509Certificate } from "node:crypto";
-import { SkeinError } from "../../base/error.ts";
-import { asId } from "../../base/id.ts";
 import { realClock } from "../../base/io/real.ts";
 import { generateKey } from "../../manager/ca/io/key.ts";
 import { hashRoot, parseJoinToken } from "../../manager/ca/join-token.ts";
@@ -14,6 +12,8 @@ import {
 } from "../../manager/io/rpc/trust.ts";
 import type { Availability, NodeDescription, Role } from "../../model/node/node.ts";
 import { parseDescription } from "../../model/parse/node-message.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import { asId } from "../../model/shared/id.ts";
 import { fromServiceError, getRedirect } from "../../proto/grpc-error.ts";
 import { authority } from "../../proto/rpc.ts";
 import type { Identity } from "../state/identity.ts";

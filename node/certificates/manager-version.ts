@@ -1,7 +1,7 @@
 import { status } from "@grpc/grpc-js";
-import { precondition } from "../../base/error.ts";
 import { callOnce } from "../../manager/io/rpc/calls.ts";
 import { createAnonymousChannel } from "../../manager/io/rpc/trust.ts";
+import { precondition } from "../../model/shared/error.ts";
 import { findVersionProblem } from "../../model/shared/supported-versions.ts";
 import { isServiceError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";

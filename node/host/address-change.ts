@@ -1,7 +1,7 @@
-import { badRequest } from "../../base/error.ts";
 import { getFamily, isIpAddress } from "../../base/ip/address.ts";
 import { getHost, joinHostPort, splitHostPort } from "../../model/network/host-port.ts";
 import type { MissingAddress } from "../../model/node/missing-address.ts";
+import { badRequest } from "../../model/shared/error.ts";
 import { isWildcard } from "../api/hosts.ts";
 import type { AddressOrigin, Identity } from "../state/identity.ts";
 import { type Addresses, chooseAddresses, isInternalInterface } from "./address.ts";

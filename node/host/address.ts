@@ -1,7 +1,8 @@
 import { networkInterfaces } from "node:os";
-import { badRequest, getErrorMessage } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { canonicalAddress, getFamily, type IpFamily, isHostAddress, isIpAddress } from "../../base/ip/address.ts";
 import { getHost, joinHostPort, splitHostPort } from "../../model/network/host-port.ts";
+import { badRequest } from "../../model/shared/error.ts";
 import { isWildcard } from "../api/hosts.ts";
 import { findSourceAddress, type InterfaceAddress, listInterfaceAddresses } from "./address-source.ts";
 

@@ -1,5 +1,6 @@
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { getUnshareCommand } from "../../base/io/unshare.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { run } from "../../overlay-net/io/command.ts";
 import type { Logger } from "../log.ts";
 import { parseProbeOutput, probeScript, type UnmetRequirement } from "./requirements.ts";

@@ -1,5 +1,5 @@
 import type { NetworkInterfaceInfo } from "node:os";
-import { formatSubnet, parseInterface, stripPrefixLength } from "../../base/ip/ipv4.ts";
+import { formatSubnet, parseInterface, stripPrefixLength } from "../../model/shared/ipv4.ts";
 import { linkNames } from "../../overlay-net/links/names.ts";
 
 /**

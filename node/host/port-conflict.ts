@@ -1,6 +1,6 @@
-import { SkeinError } from "../../base/error.ts";
 import { DockerHttp } from "../../base/io/docker-client.ts";
 import { joinHostPort } from "../../model/network/host-port.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 /**
  * Adds a hint to the error if the manager port is already in use. The port is often held by the Docker Engine's

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { createLogger } from "../log.ts";
 import { IdentityStore } from "../state/identity-store.ts";
 import { workerIdentity } from "../test/worker-identity.ts";

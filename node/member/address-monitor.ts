@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { repeat } from "../../base/io/wait.ts";
 import { formatAddressRepair, type MissingAddress } from "../../model/node/missing-address.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import type { Addresses } from "../host/address.ts";
 import {
   type AddressChange,

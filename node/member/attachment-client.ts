@@ -1,9 +1,10 @@
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
-import { asId, type ServiceId } from "../../base/id.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import type { Attachment, AttachmentRequest } from "../../manager/api/backend.ts";
 import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc/calls.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import { asId, type ServiceId } from "../../model/shared/id.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import { dispatcher } from "../../proto/rpc.ts";
 import type { Logger } from "../log.ts";

@@ -1,7 +1,7 @@
-import { SkeinError } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { callOnce } from "../../manager/io/rpc/calls.ts";
 import type { Trust } from "../../manager/io/rpc/trust.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { fromServiceError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 import type { Identity } from "../state/identity.ts";

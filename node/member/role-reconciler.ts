@@ -1,6 +1,7 @@
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { Role } from "../../model/node/node.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import type { IssuedIdentity } from "../certificates/enroll.ts";
 import type { CertificateManager } from "../certificates/manager.ts";
 import type { Logger } from "../log.ts";

@@ -1,8 +1,8 @@
 import type { Socket } from "node:net";
 import type * as grpc from "@grpc/grpc-js";
-import type { NodeId } from "../../base/id.ts";
 import type { MissingAddress } from "../../model/node/missing-address.ts";
 import type { Role } from "../../model/node/node.ts";
+import type { NodeId } from "../../model/shared/id.ts";
 import type { AssignmentItem, TrustItem } from "../../model/task/assignment.ts";
 import type { Worker } from "../../worker/io/worker.ts";
 import type { PublicIdentity } from "../state/identity.ts";

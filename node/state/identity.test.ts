@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { type Identity, readIdentity, removeState, writeIdentity } from "./identity.ts";
 
 const identity: Identity = {

@@ -2,11 +2,11 @@ import { existsSync } from "node:fs";
 import { readdir, readFile, rename, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { getErrorMessage } from "../../base/error.ts";
-import type { ClusterId, NodeId } from "../../base/id.ts";
 import { createDurableDirectory, syncDirectory } from "../../base/io/durable-directory.ts";
 import { getTemporaryPath, replaceFile } from "../../base/io/replace-file.ts";
 import { fingerprintUnlockKey, seal, unseal } from "../../manager/ca/io/seal.ts";
 import type { Role } from "../../model/node/node.ts";
+import type { ClusterId, NodeId } from "../../model/shared/id.ts";
 import { getMemoryDirectory } from "./memory-directory.ts";
 
 export interface RaftIdentity {

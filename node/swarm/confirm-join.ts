@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import type { Clock } from "../../base/clock.ts";
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import type { Member } from "../member/member.ts";
 
 /** Covers the switch of a whole cluster, and several lost handshakes, which WireGuard repeats after five seconds. */

@@ -1,5 +1,5 @@
-import { SkeinError } from "../../base/error.ts";
 import type { Manager } from "../../manager/io/manager.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import type { UsedVolume } from "../../model/volume/used-volume.ts";
 
 /** Returns Docker's error for a manager that leaves without `--force`. */

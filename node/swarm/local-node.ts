@@ -1,9 +1,7 @@
 import type { Duplex } from "node:stream";
 import { assertPresent } from "../../base/assert.ts";
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
-import type { NodeId, ServiceId } from "../../base/id.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { abortable } from "../../base/io/abortable.ts";
-import { times } from "../../base/limit.ts";
 import type {
   Attachment,
   AttachmentRequest,
@@ -25,6 +23,9 @@ import type { View } from "../../model/cluster/view.ts";
 import { getHost } from "../../model/network/host-port.ts";
 import type { ChannelRequest } from "../../model/node/channel.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import type { NodeId, ServiceId } from "../../model/shared/id.ts";
+import { times } from "../../model/shared/limit.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import type { UsedVolume } from "../../model/volume/used-volume.ts";
 import type { RaftStatus } from "../../raft/io/types.ts";

@@ -1,10 +1,10 @@
-import { SkeinError } from "../../base/error.ts";
 import type { Manager } from "../../manager/io/manager.ts";
 import { callOnce } from "../../manager/io/rpc/calls.ts";
 import { mayBeDrill } from "../../model/cluster/generation.ts";
 import type { ManagerProbe, ProbedManager } from "../../model/cluster/manager-probe.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { fromServiceError, isCertificateError, isServiceError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 

@@ -1,5 +1,6 @@
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { callOnce } from "../../manager/io/rpc/calls.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { fromServiceError, isCertificateError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 import type { Member } from "../member/member.ts";

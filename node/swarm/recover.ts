@@ -1,12 +1,12 @@
 import { assertPresent } from "../../base/assert.ts";
 import { omit } from "../../base/collections.ts";
-import { SkeinError } from "../../base/error.ts";
 import { getFamily } from "../../base/ip/address.ts";
 import type { InitRequest } from "../../manager/api/backend.ts";
 import { getValidity } from "../../manager/ca/io/validity.ts";
 import type { Manager } from "../../manager/io/manager.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getHost } from "../../model/network/host-port.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { isWildcard } from "../api/hosts.ts";
 import { signOwnCertificate } from "../certificates/self-signing.ts";
 import { type Addresses, isLocalAddress } from "../host/address.ts";

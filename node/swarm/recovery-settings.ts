@@ -1,5 +1,5 @@
 import { assertPresent } from "../../base/assert.ts";
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { InitRequest } from "../../manager/api/backend.ts";
 import { prepareCa } from "../../manager/ca/io/prepare-root.ts";
 import type { SignerOptions } from "../../manager/ca/io/signer.ts";
@@ -8,6 +8,7 @@ import type { Cluster, SwarmSpec } from "../../model/cluster/cluster.ts";
 import type { Availability } from "../../model/node/node.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 /** The settings that a user passes to `swarm init --force-new-cluster`. They are applied to the recovered swarm. */
 export interface RecoverySettings {

@@ -1,5 +1,5 @@
 import { assertPresent } from "../../base/assert.ts";
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { RestoreRequest } from "../../manager/api/backend.ts";
 import { findPredecessor, listScheduledJobs, listWorkToSuspend } from "../../manager/control/cluster/restore.ts";
 import { execute } from "../../manager/control/control.ts";
@@ -13,6 +13,7 @@ import { getActiveUnlockKeys } from "../../model/cluster/unlock-keys.ts";
 import { isCacheOnlyImage } from "../../model/image/image.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { isOrWillBeManager } from "../../model/node/node.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { importSnapshot } from "../../raft/io/import-snapshot.ts";
 import { signOwnCertificate } from "../certificates/self-signing.ts";
 import type { Addresses } from "../host/address.ts";

@@ -1,6 +1,6 @@
 import type { Clock, Random } from "../../base/clock.ts";
-import { type Id, idFromBytes } from "../../base/id.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
+import { type Id, idFromBytes } from "../../model/shared/id.ts";
 import type { Addresses } from "../host/address.ts";
 import type { Member, MemberOptions } from "../member/member.ts";
 

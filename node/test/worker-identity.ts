@@ -1,7 +1,7 @@
-import { asId } from "../../base/id.ts";
 import { realClock, realRandom } from "../../base/io/real.ts";
 import { createRoot } from "../../manager/ca/io/certificate.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
+import { asId } from "../../model/shared/id.ts";
 import { signOwnCertificate } from "../certificates/self-signing.ts";
 import type { Identity } from "../state/identity.ts";
 

@@ -1,7 +1,7 @@
 import { type DecodedPacket, decode, encode, type OptAnswer } from "dns-packet";
 import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { encodeResponse, getForwardingDeniedResponse, type ResponseOptions, resolveClusterName } from "./answer.ts";
 import { parseQuery } from "./message.ts";
 import type { Zone } from "./zone.ts";

@@ -1,6 +1,6 @@
-import type { NetworkId, ServiceId } from "../../base/id.ts";
 import type { IpFamily } from "../../base/ip/address.ts";
-import { stripPrefixLength } from "../../base/ip/ipv4.ts";
+import type { NetworkId, ServiceId } from "../../model/shared/id.ts";
+import { stripPrefixLength } from "../../model/shared/ipv4.ts";
 import type { TaskItem } from "../../model/task/assignment.ts";
 import type { DesiredNetwork } from "../desired-state.ts";
 import { createIpv6Mapper } from "../ipam/dual-stack.ts";

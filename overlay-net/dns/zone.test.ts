@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { lookUpAddresses, type Zone } from "./zone.ts";
 
 /**

@@ -1,6 +1,6 @@
-import type { NetworkId } from "../../base/id.ts";
 import type { IpFamily } from "../../base/ip/address.ts";
-import { formatAddress6 } from "../../base/ip/ipv6.ts";
+import type { NetworkId } from "../../model/shared/id.ts";
+import { formatAddress6 } from "../../model/shared/ipv6.ts";
 import type { NamedTask, ServiceItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane, DesiredNetwork } from "../desired-state.ts";
 import { getIpv6Services } from "../ipam/ipv6-services.ts";

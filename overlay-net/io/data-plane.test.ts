@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { decode, encode } from "dns-packet";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { type AssignmentItem, getItemKey, type SelfItem } from "../../model/task/assignment.ts";
 import { hasNetworkNamespaces } from "../../test/runner/host.ts";
 import { createDataPlane } from "./data-plane.ts";

@@ -1,10 +1,10 @@
 import { rmSync } from "node:fs";
 import type { Server } from "node:http";
-import type { NetworkId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { awaitAll, runInParallel } from "../../base/io/parallel.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import type { DoctorStep, ProbeResult } from "../../model/network/doctor.ts";
+import type { NetworkId } from "../../model/shared/id.ts";
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import { driverName, getContainerNetworking } from "../container-networking.ts";
 import { computeDesiredState, type DesiredDataPlane, getVxlanInnerMtu } from "../desired-state.ts";

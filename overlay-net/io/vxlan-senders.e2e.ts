@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
+import { asId } from "../../model/shared/id.ts";
 import type { PeerItem } from "../../model/task/assignment.ts";
 import { resolverPorts } from "../nft/resolver-rules.ts";
 import { hosts, LabCluster, type Plan, type PlannedTask } from "./test/lab-cluster.ts";

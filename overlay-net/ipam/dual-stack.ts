@@ -1,3 +1,4 @@
+import { getIpv4Pools, minIpv6Mtu, type NetworkAddressing } from "../../model/network/addressing.ts";
 import {
   contains,
   formatAddress,
@@ -5,9 +6,8 @@ import {
   parseSubnet,
   stripPrefixLength,
   subnetSize,
-} from "../../base/ip/ipv4.ts";
-import { formatAddress6, parseAddress6 } from "../../base/ip/ipv6.ts";
-import { getIpv4Pools, minIpv6Mtu, type NetworkAddressing } from "../../model/network/addressing.ts";
+} from "../../model/shared/ipv4.ts";
+import { formatAddress6, parseAddress6 } from "../../model/shared/ipv6.ts";
 
 /*
  * IPv6 addresses are derived from IPv4 addresses instead of being allocated. The addresses in a network's IPv4 subnets

@@ -1,7 +1,7 @@
-import { invalid } from "../../base/error.ts";
-import { contains, formatAddress, parseAddress, parseSubnet, subnetSize } from "../../base/ip/ipv4.ts";
 import { getIpamConfigs, getIpv4Pools, type Pool } from "../../model/network/addressing.ts";
 import type { Network } from "../../model/network/network.ts";
+import { invalid } from "../../model/shared/error.ts";
+import { contains, formatAddress, parseAddress, parseSubnet, subnetSize } from "../../model/shared/ipv4.ts";
 import { createIpv6Mapper, mapToIpv4 } from "./dual-stack.ts";
 import { type AllocatedAddress, allocateAddress } from "./subnet.ts";
 

@@ -1,5 +1,5 @@
-import { invalid, SkeinError } from "../../base/error.ts";
-import { formatAddress, overlaps, parseSubnet } from "../../base/ip/ipv4.ts";
+import { invalid, SkeinError } from "../../model/shared/error.ts";
+import { formatAddress, overlaps, parseSubnet } from "../../model/shared/ipv4.ts";
 
 /** The exclusive upper bound for node indexes. An index must fit in thirteen bits of a connection mark. */
 const nodeIndexLimit = 8_192;

@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 /** The range for automatically allocated ports. It is the same as in Swarm. */
 export const dynamicPorts = { first: 30_000, last: 32_767 } as const;

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { contains, overlaps, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
+import { contains, overlaps, parseAddress, parseSubnet } from "../../model/shared/ipv4.ts";
 import { allocateAddress, allocateSubnet, chooseGateway } from "./subnet.ts";
 
 describe("allocateSubnet", () => {

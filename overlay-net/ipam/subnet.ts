@@ -1,4 +1,4 @@
-import { invalid, SkeinError } from "../../base/error.ts";
+import { invalid, SkeinError } from "../../model/shared/error.ts";
 import {
   contains,
   formatAddress,
@@ -10,7 +10,7 @@ import {
   type Subnet,
   stripPrefixLength,
   subnetSize,
-} from "../../base/ip/ipv4.ts";
+} from "../../model/shared/ipv4.ts";
 import { getPrefixLength, SubnetSet, toBlock } from "./subnet-set.ts";
 
 /** The prefix length of the smallest subnet that has room for a gateway, a virtual IP and a task. */

@@ -1,4 +1,6 @@
-import { invalid, SkeinError } from "../../base/error.ts";
+import type { Ipv6Pool } from "../../model/network/addressing.ts";
+import type { NetworkSpec } from "../../model/network/network.ts";
+import { invalid, SkeinError } from "../../model/shared/error.ts";
 import {
   contains6,
   formatAddress6,
@@ -8,9 +10,7 @@ import {
   parseSubnet6,
   type Subnet6,
   subnetSize6,
-} from "../../base/ip/ipv6.ts";
-import type { Ipv6Pool } from "../../model/network/addressing.ts";
-import type { NetworkSpec } from "../../model/network/network.ts";
+} from "../../model/shared/ipv6.ts";
 import { meshSubnet6 } from "./dual-stack.ts";
 import { getPrefixLength, type SubnetSet, toBlock } from "./subnet-set.ts";
 

@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 
 /** The VXLAN identifier of the routing mesh. It is never allocated to a network. */
 export const meshVni = 4_095;

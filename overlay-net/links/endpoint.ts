@@ -1,4 +1,4 @@
-import { deriveMac } from "../../base/ip/ipv4.ts";
+import { deriveMac } from "../../model/shared/ipv4.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import { gatewayInterfaceGroup, getGatewayMac, linkNames } from "./names.ts";
 

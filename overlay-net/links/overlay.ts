@@ -1,5 +1,5 @@
-import { deriveMac } from "../../base/ip/ipv4.ts";
 import { isEncryptionChanging } from "../../model/network/encryption.ts";
+import { deriveMac } from "../../model/shared/ipv4.ts";
 import type { DesiredDataPlane, DesiredNetwork, RemoteEndpoint } from "../desired-state.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import type { Link } from "../netlink/observed.ts";

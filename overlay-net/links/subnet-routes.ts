@@ -5,7 +5,7 @@ import {
   parseInterface,
   stripPrefixLength,
   subnetSize,
-} from "../../base/ip/ipv4.ts";
+} from "../../model/shared/ipv4.ts";
 import type { KernelChange } from "../netlink/change.ts";
 import { replaceTable } from "../nft/builders.ts";
 import { joinScripts, type Script, script, token } from "../nft/script.ts";

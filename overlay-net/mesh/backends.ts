@@ -1,5 +1,5 @@
-import type { TaskId } from "../../base/id.ts";
-import { parseAddress, parseSubnet, stripPrefixLength } from "../../base/ip/ipv4.ts";
+import type { TaskId } from "../../model/shared/id.ts";
+import { parseAddress, parseSubnet, stripPrefixLength } from "../../model/shared/ipv4.ts";
 import type { Assignments, ServiceItem, TaskAddress } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { createIpv6Mapper, toIpv6MeshAddress } from "../ipam/dual-stack.ts";

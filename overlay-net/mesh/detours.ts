@@ -1,4 +1,4 @@
-import type { NetworkId } from "../../base/id.ts";
+import type { NetworkId } from "../../model/shared/id.ts";
 import type { DesiredDataPlane, DesiredNetwork } from "../desired-state.ts";
 import { getVxlanEndpoint } from "../wireguard/tunnel.ts";
 import { silenceMs } from "./liveness.ts";

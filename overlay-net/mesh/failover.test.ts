@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { type AssignmentItem, getItemKey, type TaskAddress } from "../../model/task/assignment.ts";
 import { computeDesiredState } from "../desired-state.ts";
 import { buildZone, lookUpAddresses } from "../dns/zone.ts";

@@ -1,5 +1,5 @@
 import type { MonotonicTime } from "../../base/clock.ts";
-import { formatAddress, parseAddress } from "../../base/ip/ipv4.ts";
+import { formatAddress, parseAddress } from "../../model/shared/ipv4.ts";
 import { getNodeGateway } from "../ipam/node-index.ts";
 
 /** The consequences of a node's silence, by the time since its first unanswered probe. */

@@ -1,5 +1,5 @@
 import { toDataView } from "../../base/bytes.ts";
-import type { TaskId } from "../../base/id.ts";
+import type { TaskId } from "../../model/shared/id.ts";
 import {
   encodeIpPacket,
   encodeTcpPacket,

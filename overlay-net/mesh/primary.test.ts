@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
+import { asId } from "../../model/shared/id.ts";
 import { type AssignmentItem, getItemKey } from "../../model/task/assignment.ts";
 import { computeDesiredState } from "../desired-state.ts";
 import { buildZone, lookUpAddresses } from "../dns/zone.ts";

@@ -1,4 +1,4 @@
-import type { ServiceId, TaskId } from "../../base/id.ts";
+import type { ServiceId, TaskId } from "../../model/shared/id.ts";
 import type { Assignments, NamedTask, PortItem, ServiceItem, TaskAddress } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane, SecondaryAddress } from "../desired-state.ts";
 import { getTaskTag } from "./peer-message.ts";

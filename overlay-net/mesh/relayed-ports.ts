@@ -1,5 +1,5 @@
 import { getFamily } from "../../base/ip/address.ts";
-import { contains6, parseAddress6, parseInterface6 } from "../../base/ip/ipv6.ts";
+import { contains6, parseAddress6, parseInterface6 } from "../../model/shared/ipv6.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { isIpv6MeshAddress } from "../ipam/dual-stack.ts";

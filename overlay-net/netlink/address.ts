@@ -1,7 +1,7 @@
 import { toDataView } from "../../base/bytes.ts";
 import { formatIpv6Groups, getFamily, type IpFamily } from "../../base/ip/address.ts";
-import { formatAddress, parseAddress, parseInterface } from "../../base/ip/ipv4.ts";
-import { parseAddress6, parseInterface6 } from "../../base/ip/ipv6.ts";
+import { formatAddress, parseAddress, parseInterface } from "../../model/shared/ipv4.ts";
+import { parseAddress6, parseInterface6 } from "../../model/shared/ipv6.ts";
 
 /** AF_INET and AF_INET6. */
 export const kernelFamily: Readonly<Record<IpFamily, number>> = { 4: 2, 6: 10 };

@@ -1,6 +1,6 @@
 import { concatBytes, toDataView } from "../../base/bytes.ts";
 import { getFamily, type IpFamily } from "../../base/ip/address.ts";
-import { stripPrefixLength } from "../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../model/shared/ipv4.ts";
 import { encodeAddress, encodeMac, getPrefixLength, kernelFamily } from "./address.ts";
 import {
   type Attribute,

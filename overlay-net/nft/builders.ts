@@ -1,6 +1,6 @@
 import { getFamily } from "../../base/ip/address.ts";
-import { parseAddress } from "../../base/ip/ipv4.ts";
-import { parseAddress6 } from "../../base/ip/ipv6.ts";
+import { parseAddress } from "../../model/shared/ipv4.ts";
+import { parseAddress6 } from "../../model/shared/ipv6.ts";
 import { assignBuckets } from "./rendezvous-hash.ts";
 import { familyKeywords, joinScripts, type Script, script, toAddressToken, token } from "./script.ts";
 

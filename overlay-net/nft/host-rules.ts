@@ -1,6 +1,6 @@
 import { getFamily, type IpFamily, isIpv4 } from "../../base/ip/address.ts";
-import { contains, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
 import { isEncryptionChanging, isMeshEncrypted } from "../../model/network/encryption.ts";
+import { contains, parseAddress, parseSubnet } from "../../model/shared/ipv4.ts";
 import type { PeerItem, PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { getBlocksInUse, getMeshBlock, getNodeGateway, getNodeSubnet } from "../ipam/node-index.ts";

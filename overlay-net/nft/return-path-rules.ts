@@ -1,5 +1,5 @@
 import { getFamily, type IpFamily } from "../../base/ip/address.ts";
-import { deriveMac } from "../../base/ip/ipv4.ts";
+import { deriveMac } from "../../model/shared/ipv4.ts";
 import type { DesiredDataPlane, DesiredNetwork, OverlayAddress } from "../desired-state.ts";
 import { getReturnMac, linkNames } from "../links/names.ts";
 import { getVxlanEndpoint } from "../wireguard/tunnel.ts";

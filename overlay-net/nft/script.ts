@@ -1,5 +1,5 @@
-import { invalid } from "../../base/error.ts";
 import { getFamily, isHostAddress, isIpv4, isIpv4Block, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
+import { invalid } from "../../model/shared/error.ts";
 
 /**
  * Script text for nft, `ip -batch` and `bridge -batch`. A script contains only string literals from the source code and

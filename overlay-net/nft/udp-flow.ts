@@ -1,4 +1,4 @@
-import { contains, parseAddress, parseSubnet } from "../../base/ip/ipv4.ts";
+import { contains, parseAddress, parseSubnet } from "../../model/shared/ipv4.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { isIpv6MeshAddress } from "../ipam/dual-stack.ts";
 import { getMeshSubnets } from "./host-rules.ts";

@@ -1,5 +1,5 @@
-import type { NetworkId } from "../../base/id.ts";
 import { getFamily, type IpFamily } from "../../base/ip/address.ts";
+import type { NetworkId } from "../../model/shared/id.ts";
 import type { ServiceItem, TaskAddress } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane, DesiredNetwork } from "../desired-state.ts";
 import { getIpv6Services } from "../ipam/ipv6-services.ts";

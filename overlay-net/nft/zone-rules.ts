@@ -1,4 +1,4 @@
-import { parseSubnet } from "../../base/ip/ipv4.ts";
+import { parseSubnet } from "../../model/shared/ipv4.ts";
 import { linkNames, zonedMeshInterfaceGroup } from "../links/names.ts";
 import { defineTable } from "./builders.ts";
 import { joinScripts, type Script, script, token } from "./script.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import type { PeerEncryption } from "../../model/network/encryption.ts";
+import { asId } from "../../model/shared/id.ts";
 import type { PeerItem } from "../../model/task/assignment.ts";
 import { buildWireguardPeers, diffConfig, parseDump, type WireguardConfig } from "./config.ts";
 import { isNextToRotate } from "./tunnel.ts";

@@ -1,7 +1,7 @@
-import { asId } from "../../base/id.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import type { Node, NodeDescription } from "../../model/node/node.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
+import { asId } from "../../model/shared/id.ts";
 import { replicaRole } from "../../model/task/role.ts";
 import type { Task, TaskState } from "../../model/task/task.ts";
 

@@ -1,9 +1,9 @@
 import { rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { asId } from "../../base/id.ts";
 import { startBrowser } from "../../dashboard/ui/test/browser.ts";
 import { largeCluster } from "../../dashboard/ui/test/large-cluster.ts";
 import { buildUi, MemoryCluster, put } from "../../dashboard/ui/test/memory-cluster.ts";
+import { asId } from "../../model/shared/id.ts";
 
 /*
  * Benchmarks the dashboard with 1,000 services and 5,000 tasks, including the load that an open page puts on the

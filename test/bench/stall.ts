@@ -1,5 +1,5 @@
 import { getErrorMessage } from "../../base/error.ts";
-import { times } from "../../base/limit.ts";
+import { times } from "../../model/shared/limit.ts";
 import { Leader, type Timer } from "./stall/leader.ts";
 import { type RequestKind, requestKinds } from "./stall/requests.ts";
 

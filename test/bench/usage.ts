@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
-import { asId } from "../../base/id.ts";
 import { UsageCollector } from "../../manager/features/monitoring/io/usage-collector.ts";
+import { asId } from "../../model/shared/id.ts";
 import { minuteMs, UsageHistory } from "../../model/usage/history.ts";
 import { buildUsage } from "../../model/usage/track.ts";
 

@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { Registry } from "prom-client";
 import { expect, onTestFinished, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { createClusterGauges, createNodeGauges } from "../../manager/api/metrics/gauges.ts";
 import { getMetricType } from "../../manager/api/metrics/text-format.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
@@ -12,6 +11,7 @@ import { metricGroups as ingress } from "../../manager/features/ingress/api/metr
 import { metricGroups as monitoring } from "../../manager/features/monitoring/api/metrics.ts";
 import { metricGroups as standby } from "../../manager/features/standby/api/metrics.ts";
 import type { BackupTarget } from "../../model/backup/target.ts";
+import { asId } from "../../model/shared/id.ts";
 import { sampleTask } from "../../scheduler/test/sample.ts";
 import { root } from "./code-blocks.ts";
 

@@ -1,4 +1,3 @@
-import type { ServiceId } from "../../base/id.ts";
 import { isFenced } from "../../manager/plan/reconcile/down-node.ts";
 import { shouldRestart } from "../../manager/plan/reconcile/restart.ts";
 import type { State } from "../../manager/store/state.ts";
@@ -7,6 +6,7 @@ import { isStopped } from "../../model/labels/stopped.ts";
 import { getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { findActiveRun } from "../../model/service/job-run.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
+import type { ServiceId } from "../../model/shared/id.ts";
 import { isAvailable, isDesiredAlive, isLive, isSuccessor, isTerminal, type Task } from "../../model/task/task.ts";
 import { parseConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../scheduler/filter.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import { explainService } from "../../manager/plan/explain.ts";
 import { nodeStatus } from "../../manager/plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
 import { networkSpec, serviceSpec } from "../../manager/plan/scenario/spec.ts";
+import { asId } from "../../model/shared/id.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { soakSize } from "../../raft/test/soak.ts";

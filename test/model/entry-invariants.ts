@@ -1,4 +1,3 @@
-import { times } from "../../base/limit.ts";
 import { isLaterState } from "../../manager/plan/reconcile/action.ts";
 import { isFenced } from "../../manager/plan/reconcile/down-node.ts";
 import { isOutdated } from "../../manager/plan/reconcile/outdated.ts";
@@ -11,6 +10,7 @@ import { getUpdateOrder, startsReplacementFirst } from "../../model/labels/updat
 import { isImmediateDrain } from "../../model/node/node.ts";
 import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
+import { times } from "../../model/shared/limit.ts";
 import { isUpdateStep } from "../../model/task/origin.ts";
 import { isCommand } from "../../model/task/role.ts";
 import {

@@ -1,5 +1,3 @@
-import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
-import { times } from "../../base/limit.ts";
 import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
 import type { AppliedChange, State } from "../../manager/store/state.ts";
 import { type AffinityTerm, parseAffinity } from "../../model/labels/affinity.ts";
@@ -9,6 +7,8 @@ import { keepsVolumes } from "../../model/labels/volume-affinity.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { JobRuns } from "../../model/service/job-run.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
+import type { NodeId, ServiceId, TaskId } from "../../model/shared/id.ts";
+import { times } from "../../model/shared/limit.ts";
 import { compareStates, isLive, type Task } from "../../model/task/task.ts";
 import { assertInvariant } from "./invariant.ts";
 

@@ -1,6 +1,4 @@
 import { type Instant, never } from "../../base/clock.ts";
-import { SkeinError } from "../../base/error.ts";
-import { asId, type Id } from "../../base/id.ts";
 import { complete } from "../../base/pausable.ts";
 import { Assigner } from "../../manager/assign/assigner.ts";
 import { managerFeatures } from "../../manager/control/test/features.ts";
@@ -11,6 +9,8 @@ import { type AppliedChange, apply, restoreState, type State } from "../../manag
 import type { Command } from "../../model/cluster/command.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change, TableName } from "../../model/cluster/view.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import { asId, type Id } from "../../model/shared/id.ts";
 
 /**
  * Returns all stored objects (rows) of a test cluster. Tests use them to simulate the state that an older version left

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { asId } from "../../base/id.ts";
 import { explainService } from "../../manager/plan/explain.ts";
 import { joinCommand, nodeStatus, TestLeader } from "../../manager/plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../manager/plan/scenario/spec.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
+import { asId } from "../../model/shared/id.ts";
 import { getRows, Leader, withCorruptRow } from "./leader.ts";
 
 /*

@@ -1,5 +1,4 @@
 import { assertPresent } from "../../base/assert.ts";
-import { asId, type NodeId } from "../../base/id.ts";
 import { Assigner } from "../../manager/assign/assigner.ts";
 import { adoptBackup } from "../../manager/control/cluster/restore.ts";
 import { managerFeatures } from "../../manager/control/test/features.ts";
@@ -16,6 +15,7 @@ import { type AppliedChange, apply, restoreState } from "../../manager/store/sta
 import { type Generation, getClaimedGeneration, isReplacedLeader } from "../../model/cluster/generation.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change } from "../../model/cluster/view.ts";
+import { asId, type NodeId } from "../../model/shared/id.ts";
 import { isLive } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { checkConverged } from "./convergence-invariants.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { asId } from "../../base/id.ts";
 import type { DesiredAssignments } from "../../manager/assign/assigner.ts";
 import { SharedPart } from "../../manager/assign/shared-part.ts";
 import { type AssignmentPart, AssignmentStream } from "../../manager/io/dispatcher/assignment-stream.ts";
 import { flattenAssignments } from "../../manager/plan/scenario/items.ts";
+import { asId } from "../../model/shared/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../../model/task/assignment.ts";
 import { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";

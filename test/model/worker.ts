@@ -1,7 +1,7 @@
-import type { NodeId, TaskId } from "../../base/id.ts";
 import type { DesiredAssignments } from "../../manager/assign/assigner.ts";
 import { AssignmentStream } from "../../manager/io/dispatcher/assignment-stream.ts";
 import type { BackupJobItem } from "../../model/backup/job.ts";
+import type { NodeId, TaskId } from "../../model/shared/id.ts";
 import type { Assignments, TaskItem, TaskReport } from "../../model/task/assignment.ts";
 import { compareStates, type DesiredState, type TaskState } from "../../model/task/task.ts";
 import type { Random } from "../../raft/test/random.ts";

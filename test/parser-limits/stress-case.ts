@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { SkeinError } from "../../model/shared/error.ts";
 import { soakSize } from "../../raft/test/soak.ts";
 
 /**

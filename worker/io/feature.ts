@@ -1,9 +1,9 @@
 import type * as grpc from "@grpc/grpc-js";
 import type { Clock, Instant } from "../../base/clock.ts";
-import type { TaskId } from "../../base/id.ts";
 import type { KeyedQueue } from "../../base/io/keyed-queue.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { Topics } from "../../model/node/query.ts";
+import type { TaskId } from "../../model/shared/id.ts";
 import type { AssignmentItem, Assignments, TaskItem } from "../../model/task/assignment.ts";
 import type { CopyOwner, RestorePointReason } from "../../model/volume/restore-point.ts";
 import type { DataPlane } from "../data-plane.ts";

@@ -3,8 +3,8 @@ import { mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises"
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { EngineError } from "../../base/docker/error.ts";
-import { asId } from "../../base/id.ts";
-import { times } from "../../base/limit.ts";
+import { asId } from "../../model/shared/id.ts";
+import { times } from "../../model/shared/limit.ts";
 import { currentUser } from "../../test/runner/host.ts";
 import { MemoryEngine } from "../engine/test/memory.ts";
 import { label } from "../naming.ts";

@@ -4,14 +4,15 @@ import type * as grpc from "@grpc/grpc-js";
 import { assertPresent } from "../../base/assert.ts";
 import type { Clock, Random } from "../../base/clock.ts";
 import { isEngineError } from "../../base/docker/error.ts";
-import { getErrorMessage, SkeinError } from "../../base/error.ts";
-import type { NodeId, TaskId } from "../../base/id.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import { KeyedQueue } from "../../base/io/keyed-queue.ts";
 import { hasHttpRoutePort } from "../../model/http/route-ports.ts";
 import { getDefault } from "../../model/labels/table/read.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
+import { SkeinError } from "../../model/shared/error.ts";
+import type { NodeId, TaskId } from "../../model/shared/id.ts";
 import {
   type AssignmentItem,
   type Assignments,

@@ -1,5 +1,5 @@
-import { asId } from "../../base/id.ts";
 import type { ContainerSpec } from "../../model/service/spec.ts";
+import { asId } from "../../model/shared/id.ts";
 import type { TaskItem } from "../../model/task/assignment.ts";
 import type { ContainerStatus } from "../container.ts";
 

@@ -1,8 +1,6 @@
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import { realRandom } from "../../../base/io/real.ts";
 import { FakeEndpoint } from "../../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
@@ -10,6 +8,8 @@ import { createRoot, signNode } from "../../../manager/ca/io/certificate.ts";
 import { generateKey, getPublicKey } from "../../../manager/ca/io/key.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 
 const now = Date.now();
 const root = createRoot(now, realRandom);

@@ -1,5 +1,5 @@
-import { limits } from "../../../base/limit.ts";
 import { uploadLabel } from "../../../model/labels/stack.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { CliError } from "../../error.ts";
 import { relative, resolve } from "../path.ts";
 import type { Service } from "../schema/compose-file.ts";

@@ -1,7 +1,7 @@
-import { SkeinError } from "../../../base/error.ts";
 import { listClaimConflicts, listHostClaims } from "../../../model/http/claims.ts";
 import { getRouteLabel, parseRoutes, parseStoredRoutes } from "../../../model/http/route.ts";
 import { findAuthRoute } from "../../../model/http/route-options.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import { isRemovableOption, splitRouteKey, toSkeinLabels } from "../schema/skein-keys.ts";
 import { addError, type Path, type SourceLocation } from "../source-location.ts";

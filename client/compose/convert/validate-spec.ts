@@ -1,7 +1,7 @@
-import { SkeinError } from "../../../base/error.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
 import { validateSchedulingSettings } from "../../../model/service/scheduling-check.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
 import type { ServiceSpec } from "../../api/service-spec.ts";
 import type { Path } from "../source-location.ts";

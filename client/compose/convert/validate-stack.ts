@@ -1,4 +1,4 @@
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { parseDuration } from "../../text/duration.ts";
 import { type LoadResult, throwIfErrors } from "../load/loader.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";

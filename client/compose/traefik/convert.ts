@@ -1,6 +1,6 @@
-import { SkeinError } from "../../../base/error.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes, parseStoredRoutes } from "../../../model/http/route.ts";
 import { findAuthRoute } from "../../../model/http/route-options.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import { routeHeaderKeys, toSkeinLabels } from "../schema/skein-keys.ts";
 import { readTraefikLabels, type Settings } from "./labels.ts";

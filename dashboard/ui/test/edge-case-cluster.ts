@@ -1,7 +1,7 @@
-import { asId } from "../../../base/id.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { put } from "./memory-cluster.ts";
 
 const { at } = sample;

@@ -1,6 +1,6 @@
-import { asId } from "../../../base/id.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
 import type { Change } from "../../../model/cluster/view.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { put } from "./memory-cluster.ts";
 
 /** 20 nodes and 1,000 services in 100 stacks, with 5,000 running tasks. */

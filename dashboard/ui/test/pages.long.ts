@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { addAbortSignal, PassThrough } from "node:stream";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { RemoteEndpoint, sha256 } from "../../../node/api/test/remote-endpoint.ts";
 import { addDashboard } from "../../server/remote.ts";
 import { edgeCaseCluster } from "./edge-case-cluster.ts";

@@ -1,5 +1,4 @@
 import { writeFileSync } from "node:fs";
-import { SkeinError } from "../../../base/error.ts";
 import { skein } from "../../../cli/test/session.ts";
 import type { ComponentPort } from "../../../manager/api/backend.ts";
 import { convertEvent } from "../../../manager/api/convert/event.ts";
@@ -9,6 +8,7 @@ import { simulateOutage } from "../../../manager/plan/outage.ts";
 import { isUpToDate } from "../../../manager/plan/reconcile/outdated.ts";
 import { ScenarioRunner } from "../../../manager/plan/scenario/runner.ts";
 import type { OutageCause } from "../../../model/node/outage.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { MemoryCluster } from "./memory-cluster.ts";
 
 /** The paths of the pages that exist in every cluster, by name. */

@@ -1,6 +1,6 @@
-import { asId } from "../../../base/id.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
 import { proxyStatusQuery } from "../../../model/parse/node-queries.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { type MemoryCluster, put } from "./memory-cluster.ts";
 
 const dayMs = 86_400_000;

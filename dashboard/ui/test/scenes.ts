@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { encodeFrame, encodeMessage } from "../../../model/shared/run-protocol.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { edgeCaseCluster } from "./edge-case-cluster.ts";

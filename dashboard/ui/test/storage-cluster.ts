@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { Simulation } from "../../../manager/features/backups/control/test/simulation.ts";
 import { explainService } from "../../../manager/plan/explain.ts";
 import { serviceSpec } from "../../../manager/plan/scenario/spec.ts";
@@ -14,6 +13,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { moveProgressQuery } from "../../../model/parse/node-queries.ts";
 import { volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { findMove } from "../../../model/volume/switch.ts";
 import { type MemoryCluster, put } from "./memory-cluster.ts";
 

@@ -2,8 +2,8 @@ import { rmSync } from "node:fs";
 import axe from "axe-core";
 import type { Page, WebSocketRoute } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { startBrowser } from "./browser.ts";
 import { buildUi, MemoryCluster, put } from "./memory-cluster.ts";
 

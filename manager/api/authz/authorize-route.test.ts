@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SkeinError } from "../../../base/error.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 

@@ -1,10 +1,10 @@
-import { type ErrorCode, SkeinError } from "../../../base/error.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { LossError } from "../../../model/cluster/loss.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { type ErrorCode, SkeinError } from "../../../model/shared/error.ts";
 import { promptHeader, splitLossNames } from "../../../model/shared/loss-names.ts";
 import { AuthorizationError } from "../../authz/rbac/errors.ts";
 import { withPreviews } from "../../authz/rbac/previews.ts";

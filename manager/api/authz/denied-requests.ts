@@ -1,7 +1,7 @@
 import { getErrorMessage } from "../../../base/error.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { DeniedRequest } from "../../../model/cluster/audit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { PermissionDeniedError } from "../../authz/rbac/routes.ts";
 import {
   type ApiLog,

@@ -1,8 +1,9 @@
 import { pipeline, Readable } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
 import { Decrypter, Encrypter, identityToRecipient } from "age-encryption";
-import { badRequest, getErrorMessage, type SkeinError } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import type { BackupHeader } from "../../../model/cluster/backup.ts";
+import { badRequest, type SkeinError } from "../../../model/shared/error.ts";
 
 /*
  * The format of the backup file: a gzip stream that is encrypted with age. The stream contains one line of JSON

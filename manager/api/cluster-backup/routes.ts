@@ -1,10 +1,10 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { badRequest } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { times } from "../../../base/limit.ts";
 import { version } from "../../../base/version.ts";
 import { parseAvailability } from "../../../model/parse/node-spec.ts";
 import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import { badRequest } from "../../../model/shared/error.ts";
+import { times } from "../../../model/shared/limit.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { type ApiResponse, type Call, empty, json } from "../call.ts";
 import { readJson } from "../http/body.ts";

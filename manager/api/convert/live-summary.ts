@@ -1,13 +1,3 @@
-import {
-  asId,
-  type ConfigId,
-  type Id,
-  type NetworkId,
-  type NodeId,
-  type SecretId,
-  type ServiceId,
-  type TaskId,
-} from "../../../base/id.ts";
 import type {
   LiveNetwork,
   LiveNode,
@@ -31,6 +21,16 @@ import { getReportedUpdateState, getRequestedService } from "../../../model/rele
 import { getCurrentRevision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
+import {
+  asId,
+  type ConfigId,
+  type Id,
+  type NetworkId,
+  type NodeId,
+  type SecretId,
+  type ServiceId,
+  type TaskId,
+} from "../../../model/shared/id.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 

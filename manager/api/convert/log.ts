@@ -1,4 +1,4 @@
-import type { TaskId } from "../../../base/id.ts";
+import type { TaskId } from "../../../model/shared/id.ts";
 import type { TimestampedLogLine } from "../../../model/shared/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
 import type { Call } from "../call.ts";

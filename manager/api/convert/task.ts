@@ -1,11 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
-import type { NetworkId } from "../../../base/id.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import { parseNodeLossPolicy } from "../../../model/labels/service.ts";
 import { getPools } from "../../../model/network/addressing.ts";
 import { getVni } from "../../../model/network/encryption.ts";
 import type { Network } from "../../../model/network/network.ts";
+import type { NetworkId } from "../../../model/shared/id.ts";
 import { type CheckStatus, describeUnready } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { isCommand } from "../../../model/task/role.ts";

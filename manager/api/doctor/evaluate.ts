@@ -1,4 +1,3 @@
-import { asId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { type ProbeKind, type ProbeResult, probeKinds } from "../../../model/network/doctor.ts";
 import {
@@ -10,6 +9,7 @@ import {
 } from "../../../model/network/encryption.ts";
 import { getEncryptionStatus } from "../../../model/network/encryption-progress.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { describeProbeFailure } from "./problems.ts";
 import { getNodeName, type Problem, type Report } from "./report.ts";
 

@@ -1,11 +1,11 @@
 import type { Clock, Random } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
 import { isIpAddress } from "../../../base/ip/address.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Destination } from "../../../model/network/doctor.ts";
 import { splitHostPort } from "../../../model/network/host-port.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../call.ts";
 import { readJson } from "../http/body.ts";

@@ -1,5 +1,4 @@
 import type { Clock, Random } from "../../../base/clock.ts";
-import { findEngineDefect } from "../../../base/docker/engine-defects.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import {
@@ -17,6 +16,7 @@ import type { Node } from "../../../model/node/node.ts";
 import type { NodeQuery } from "../../../model/node/query.ts";
 import { clockQuery, doctorQuery } from "../../../model/parse/node-queries.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
+import { findEngineDefect } from "../../../model/shared/engine-defects.ts";
 import { loadManagerFeatures } from "../../features/registry.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { type ClockReading, checkClocks } from "./clocks.ts";

@@ -1,10 +1,10 @@
-import { badRequest } from "../../../base/error.ts";
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
-import { limits } from "../../../base/limit.ts";
 import { attachmentLabel, defaultRouteOption } from "../../../model/labels/attachment.ts";
 import type { ContainerNetworking, EngineAttachment } from "../../../model/network/container-networking.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
+import { badRequest } from "../../../model/shared/error.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { requestOption } from "../../../model/task/standalone.ts";
 import { parseLabel } from "../standalone/port-bindings.ts";
 

@@ -6,7 +6,8 @@ import {
   type RequestOptions,
 } from "node:http";
 import type { Duplex } from "node:stream";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { ApiResponse, Call } from "../call.ts";
 import { maxApiMinor } from "../http/api-version.ts";
 import { translateForOlderEngine } from "./older-engine.ts";

@@ -1,5 +1,5 @@
-import { SkeinError } from "../../../base/error.ts";
 import { getField } from "../../../base/json.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { type EngineTarget, targetUrlPattern } from "./target.ts";
 
 /** A client inspects its exec right after the stream has ended. */

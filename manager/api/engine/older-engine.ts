@@ -1,7 +1,7 @@
-import { badRequest } from "../../../base/error.ts";
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { checkEngineSupport, formatEngineTooOldMessage } from "../../../model/service/engine-api.ts";
 import type { Mount } from "../../../model/service/spec.ts";
+import { badRequest } from "../../../model/shared/error.ts";
 import { splitUrl } from "../http/api-version.ts";
 import { type Document, type Endpoint, getRequestedEndpoints } from "./container-endpoints.ts";
 

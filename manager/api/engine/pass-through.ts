@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { type Duplex, pipeline } from "node:stream";
-import { SkeinError } from "../../../base/error.ts";
 import { hasLostOutput } from "../../../base/io/engine-close.ts";
 import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
-import { times } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { times } from "../../../model/shared/limit.ts";
 import type { ApiResponse } from "../call.ts";
 import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
 import { commonHeaders, isCommonHeader, writeResponse } from "../http/write-response.ts";

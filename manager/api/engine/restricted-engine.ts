@@ -1,5 +1,5 @@
-import type { SkeinError } from "../../../base/error.ts";
 import { asArray } from "../../../base/json.ts";
+import type { SkeinError } from "../../../model/shared/error.ts";
 import { PermissionDeniedError } from "../../authz/rbac/routes.ts";
 import { type ApiResponse, type Call, json, readBody } from "../call.ts";
 import { parseFilters } from "../filters.ts";

@@ -1,6 +1,6 @@
-import { SkeinError } from "../../../base/error.ts";
 import { asObject, asString, getField } from "../../../base/json.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { listNetworkPrivileges, listTaskPrivileges } from "../../authz/rbac/privileges.ts";
 import { PermissionDeniedError } from "../../authz/rbac/routes.ts";
 import type { Engine } from "./engine.ts";

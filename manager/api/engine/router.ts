@@ -1,6 +1,6 @@
-import type { NodeId } from "../../../base/id.ts";
 import { asString, getField } from "../../../base/json.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { Call, ClusterClient } from "../call.ts";
 import { tryCluster } from "../forwarding/try-cluster.ts";
 import { createEngine, type Engine } from "./engine.ts";

@@ -1,5 +1,5 @@
-import { SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { splitUrl, splitVersion } from "../http/api-version.ts";
 import type { Engine } from "./engine.ts";
 

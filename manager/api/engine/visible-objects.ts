@@ -1,4 +1,3 @@
-import { asId } from "../../../base/id.ts";
 import { asArray, asString, getField } from "../../../base/json.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
@@ -9,6 +8,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { isNamedAfter, listStacks } from "../../authz/rbac/stack-owner.ts";
 import { belongsToOwnStack, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";

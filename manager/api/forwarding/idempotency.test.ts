@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SkeinError } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { TableName } from "../../../model/cluster/view.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { FakeEndpoint, type Reply } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 

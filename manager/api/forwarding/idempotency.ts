@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { SkeinError } from "../../../base/error.ts";
 import { getStoredResult, type IdempotencyKey } from "../../../model/cluster/idempotency.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Call, ClusterRoute } from "../call.ts";
 import { respondOk, respondWithWarnings } from "../command-route.ts";
 import { withSubmit } from "./presumed-leader.ts";

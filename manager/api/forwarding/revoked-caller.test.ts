@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import type { Caller, Grant } from "../../../model/cluster/access.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { rejectRevokedCaller } from "./revoked-caller.ts";
 
 const view = { grants: () => [{ id: "current", renewedIds: ["renewed"] }] as unknown as Grant[] };

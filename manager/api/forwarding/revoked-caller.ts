@@ -1,6 +1,6 @@
-import { SkeinError } from "../../../base/error.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 
 /**
  * The follower has authenticated the caller, but may have missed a revocation, because its log is stalled or its version

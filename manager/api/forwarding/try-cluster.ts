@@ -1,5 +1,5 @@
-import { SkeinError } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { type BufferedResponse, bufferResponse, type Call, type ClusterClient, json } from "../call.ts";
 
 /** The result of a cluster call. A failure to reach the cluster is also represented as a result. */

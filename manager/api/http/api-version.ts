@@ -1,4 +1,4 @@
-import { SkeinError } from "../../../base/error.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 
 export const minApiMinor = 24;
 export const maxApiMinor = 55;

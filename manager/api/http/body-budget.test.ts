@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { request } from "node:http";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { BodyBudget } from "./body-budget.ts";
 

@@ -1,8 +1,8 @@
 import { type Readable, Transform } from "node:stream";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { sum } from "../../../base/collections.ts";
-import { SkeinError } from "../../../base/error.ts";
-import { limits, times } from "../../../base/limit.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { limits, times } from "../../../model/shared/limit.ts";
 import { isUpload } from "./upload.ts";
 
 /** Most requests are smaller, and never wait. */

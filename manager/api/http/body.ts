@@ -1,7 +1,8 @@
-import { badRequest, getErrorMessage } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { runInSlices } from "../../../base/io/slices.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Pausable } from "../../../base/pausable.ts";
+import { badRequest } from "../../../model/shared/error.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { Call } from "../call.ts";
 import { parseJsonInChunks } from "./json-chunks.ts";
 

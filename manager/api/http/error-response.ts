@@ -1,7 +1,8 @@
 import { AssertionError } from "../../../base/assert.ts";
-import { type ErrorCode, getErrorMessage, SkeinError } from "../../../base/error.ts";
-import { times } from "../../../base/limit.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { LossError } from "../../../model/cluster/loss.ts";
+import { type ErrorCode, SkeinError } from "../../../model/shared/error.ts";
+import { times } from "../../../model/shared/limit.ts";
 import type { ApiLog } from "../call.ts";
 import { type ApiResponse, json } from "../call.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { bufferResponse } from "../call.ts";
 import { jsonList, prependToList } from "./json-list.ts";
 

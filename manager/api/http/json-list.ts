@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { ApiResponse, BufferedResponse } from "../call.ts";
 
 /** Converts a row to its JSON value. Returns undefined for a row that a filter excludes. */

@@ -1,5 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 
 /** Parses a boolean like Go's strconv.ParseBool. A missing or empty value is false. Throws BAD_REQUEST. */
 export function parseStrictBoolean(query: URLSearchParams, name: string): boolean {

@@ -4,10 +4,10 @@ import { dirname } from "node:path";
 import type { Duplex } from "node:stream";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
 import { assertPresent } from "../../../base/assert.ts";
-import { SkeinError } from "../../../base/error.ts";
 import { removeStaleSocket } from "../../../base/io/stale-socket.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { requireEngineRole } from "../../authz/rbac/routes.ts";
 import type { DeniedRequestRecorder } from "../authz/denied-requests.ts";
 import { type ApiLog, type ApiResponse, type Call, json } from "../call.ts";
@@ -380,7 +380,7 @@ function stripVersionPrefix(url: string): string {
 
 async function listenOnUnixSocket(server: Server, path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
-  await removeStaleSocket(path);
+  await removeStaleSocket(path, (reason) => new SkeinError("UNAVAILABLE", { reason }));
   const before = process.umask(0o117); // Set the umask so that the socket is created with its final permissions. The socket is then never world-accessible, even briefly.
   const listening = startListening(server, path);
   process.umask(before);

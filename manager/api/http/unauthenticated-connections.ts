@@ -1,7 +1,7 @@
 import type { Server } from "node:http";
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 
 /**
  * Tracks a server's unauthenticated connections. If there are too many, the oldest connection is closed, so that idle

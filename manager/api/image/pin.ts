@@ -1,4 +1,3 @@
-import { invalid } from "../../../base/error.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
 import {
@@ -14,6 +13,7 @@ import {
 import { isUnpinnedFormOf, producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { invalid } from "../../../model/shared/error.ts";
 
 /** The fields of a `createService` or `updateService` command. */
 export interface PinnedSpec {

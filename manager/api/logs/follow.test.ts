@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SkeinError } from "../../../base/error.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { ForwardedResponse } from "../backend.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { recordsHeader } from "./record-stream.ts";

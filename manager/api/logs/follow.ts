@@ -1,9 +1,9 @@
 import type { Clock } from "../../../base/clock.ts";
-import { type ErrorCode, SkeinError } from "../../../base/error.ts";
-import { asId, type TaskId } from "../../../base/id.ts";
 import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { getField } from "../../../base/json.ts";
+import { type ErrorCode, SkeinError } from "../../../model/shared/error.ts";
+import { asId, type TaskId } from "../../../model/shared/id.ts";
 import { advancePosition, type LogPosition } from "../../../model/shared/log-position.ts";
 import type { LogOrigin, LogRecord } from "../backend.ts";
 import { type ApiResponse, type Call, readBody } from "../call.ts";

@@ -1,5 +1,5 @@
-import { asId, type TaskId } from "../../../base/id.ts";
 import { count, flag, list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import { asId, type TaskId } from "../../../model/shared/id.ts";
 import type { StreamPosition } from "../../../model/shared/log-position.ts";
 import type { LogRecord, LogResume } from "../backend.ts";
 import type { Call } from "../call.ts";

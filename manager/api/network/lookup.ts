@@ -1,8 +1,8 @@
-import { SkeinError } from "../../../base/error.ts";
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { attachmentLabel } from "../../../model/labels/attachment.ts";
 import { takeoverLabel } from "../../../model/labels/takeover.ts";
 import { localDrivers } from "../../../model/network/local.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Call } from "../call.ts";
 import type { Engine } from "../engine/engine.ts";
 import { type ClusterResult, tryCluster } from "../forwarding/try-cluster.ts";

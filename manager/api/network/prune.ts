@@ -1,6 +1,6 @@
 import type { Clock, Instant } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { type ApiResponse, type Call, json, readBody } from "../call.ts";
 import { type Filters, hasAnyLabel, hasExactLabels, parseUntilFilter, readFilters } from "../filters.ts";
 import { tryCluster } from "../forwarding/try-cluster.ts";

@@ -1,7 +1,7 @@
-import type { NetworkId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { formatTaskName, type Service } from "../../../model/service/service.ts";
+import type { NetworkId } from "../../../model/shared/id.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
 import { listVisibleServices } from "../rows.ts";
 

@@ -1,11 +1,12 @@
 import { createRemoteJWKSet, customFetch, decodeJwt, errors, type JWTVerifyGetKey, jwtVerify } from "jose";
 import * as openid from "openid-client";
 import type { Clock } from "../../../base/clock.ts";
-import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { fetchOutbound } from "../../../base/io/outbound-fetch.ts";
 import type { AuthorizationResponse } from "../../../model/api/login.ts";
 import type { Claims, OidcProvider } from "../../../model/cluster/oidc.ts";
 import { isSecureUrl } from "../../../model/parse/claim-rule.ts";
+import { invalid, SkeinError } from "../../../model/shared/error.ts";
 
 /* Import this file lazily, so that a cluster without OpenID Connect never loads the libraries. */
 

@@ -1,13 +1,14 @@
 import { once } from "node:events";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { times } from "../../../base/limit.ts";
 import {
   type PortForwardRequest,
   type PortForwardTarget,
   portForwardChannel,
 } from "../../../model/network/port-forward.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
+import { times } from "../../../model/shared/limit.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { type ApiResponse, bufferResponse, type Call, empty, json } from "../call.ts";
 import { findByIdOrName } from "../find.ts";

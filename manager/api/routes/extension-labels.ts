@@ -1,5 +1,4 @@
-import { getErrorMessage, invalid } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { acceptLabel } from "../../../model/cluster/loss.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
@@ -11,6 +10,8 @@ import { type ComposeOrigin, isComposeSpec } from "../../../model/service/compos
 import { listRevisions } from "../../../model/service/revision.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { invalid } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { Call } from "../call.ts";
 import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import { SkeinError } from "../../../base/error.ts";
 import { asObject, asString } from "../../../base/json.ts";
 import { toPrintable } from "../../../base/printable.ts";
 import type * as answer from "../../../model/api/responses.ts";
@@ -8,6 +7,7 @@ import { isImageReference } from "../../../model/parse/image-reference.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
 import { isSameSpec, isUnpinnedFormOf } from "../../../model/service/canonical-spec.ts";
 import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { type ApiResponse, bufferResponse, type Call, json } from "../call.ts";
 import { adjustSpec } from "../convert/adjust-spec.ts";
 import { readJson } from "../http/body.ts";

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
-import { badRequest } from "../../../base/error.ts";
 import { getServingService } from "../../../model/release/hold.ts";
+import { badRequest } from "../../../model/shared/error.ts";
 import { createOutputRedactor } from "../../../model/task/redact-output.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { getClusterView } from "../authz/cluster-view.ts";

@@ -1,7 +1,7 @@
 import type { Clock } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { getField } from "../../../base/json.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { ApiLog } from "../call.ts";
 import { type ApiResponse, type Call, readBody } from "../call.ts";
 import { parseTimestamp } from "../http/query.ts";

@@ -1,10 +1,10 @@
 import type { Clock } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { flag, objectSchema, type Parsed, readDocument, text } from "../../../model/parse/schema.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { isStoppedContainer } from "../../../model/task/standalone.ts";
 import { isLive } from "../../../model/task/task.ts";
 import type { ReadBackend } from "../backend.ts";

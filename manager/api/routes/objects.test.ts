@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import type { Outage } from "../../../model/api/responses.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { FakeEndpoint, type Reply } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { findNodeProblems } from "../../problems/problem.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";

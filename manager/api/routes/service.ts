@@ -1,5 +1,4 @@
 import type { Random } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { parseRolloutScopes } from "../../../model/parse/rollout-scope.ts";
@@ -9,6 +8,7 @@ import { getRequestedService } from "../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { features } from "../../features/registry.ts";
 import { describeRollouts, getUpdateOrder } from "../../plan/rollout/status.ts";
 import { listCountedTasks } from "../../problems/task-counts.ts";

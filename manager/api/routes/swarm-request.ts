@@ -1,4 +1,3 @@
-import { badRequest } from "../../../base/error.ts";
 import { encryptionLabels } from "../../../model/network/encryption.ts";
 import { isSubnet } from "../../../model/parse/network-spec.ts";
 import { parseAvailability } from "../../../model/parse/node-spec.ts";
@@ -14,6 +13,7 @@ import {
   text,
 } from "../../../model/parse/schema.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { badRequest } from "../../../model/shared/error.ts";
 import type { InitRequest, JoinRequest } from "../backend.ts";
 
 /** Parses and validates the body of `POST /swarm/init`. Throws BAD_REQUEST, INVALID or a 501 error. */

@@ -1,9 +1,9 @@
-import { badRequest, SkeinError } from "../../../base/error.ts";
-import { times } from "../../../base/limit.ts";
 import type { Cluster, SwarmSpec } from "../../../model/cluster/cluster.ts";
 import { clusterNameLabel } from "../../../model/cluster/name.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { badRequest, SkeinError } from "../../../model/shared/error.ts";
+import { times } from "../../../model/shared/limit.ts";
 import { oldestPeerVersion } from "../../../model/shared/supported-versions.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";

@@ -1,8 +1,8 @@
 import { hostname } from "node:os";
 import type { Clock } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type * as answer from "../../../model/api/responses.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { SwarmState } from "../backend.ts";
 import type { ApiLog } from "../call.ts";
 import { type ApiResponse, type Call, json } from "../call.ts";

@@ -1,10 +1,10 @@
-import { SkeinError } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { getField } from "../../../base/json.ts";
-import { times } from "../../../base/limit.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import { getNewestUnlockKey } from "../../../model/cluster/unlock-keys.ts";
 import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { times } from "../../../model/shared/limit.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, bufferResponse, type Call, type ClusterRoute, empty, json } from "../call.ts";
 import { readJson } from "../http/body.ts";

@@ -1,6 +1,6 @@
-import { SkeinError } from "../../../base/error.ts";
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import { isAnonymousVolumeName } from "../../../model/cluster/volume.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import { type ApiResponse, type Call, json, readBody } from "../call.ts";
 import { hasAnyLabel, hasExactLabels, parseBooleanFilter, readFilters } from "../filters.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { FakeManager, sample } from "../test/fake-manager.ts";
 import { attach, detach } from "./attachment.ts";
 

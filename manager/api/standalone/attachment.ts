@@ -1,6 +1,3 @@
-import { invalid, SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import {
   choice,
@@ -14,6 +11,9 @@ import {
 } from "../../../model/parse/schema.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
+import { invalid, SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId, type ServiceId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
 import type { AttachmentRequest, ManagerBackend } from "../backend.ts";
 import { findNetwork } from "../rows.ts";

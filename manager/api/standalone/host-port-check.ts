@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, isIPv4 } from "node:net";
-import { SkeinError } from "../../../base/error.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
 
 /**

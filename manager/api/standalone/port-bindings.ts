@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
-import { badRequest } from "../../../base/error.ts";
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
-import { limits } from "../../../base/limit.ts";
+import { badRequest } from "../../../model/shared/error.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
 import type { Document } from "../engine/container-endpoints.ts";
 

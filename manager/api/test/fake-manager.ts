@@ -1,7 +1,5 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { Instant, Random } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
 import { isUnfinished } from "../../../model/backup/run.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
@@ -20,6 +18,8 @@ import type { Move } from "../../../model/service/rebalance.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service, SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId, type ServiceId } from "../../../model/shared/id.ts";
 import { replicaRole } from "../../../model/task/role.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { mayBeMounted } from "../../../model/volume/copy-state.ts";

@@ -1,8 +1,8 @@
 import type { Duplex } from "node:stream";
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId, type ServiceId } from "../../../model/shared/id.ts";
 import type { UsedVolume } from "../../../model/volume/used-volume.ts";
 import type {
   Attachment,

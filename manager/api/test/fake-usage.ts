@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { minuteMs, UsageHistory } from "../../../model/usage/history.ts";
 import type { CurrentUsage, HistoricalUsage, Usage } from "../../../model/usage/usage.ts";
 import { UsageCollector } from "../../features/monitoring/io/usage-collector.ts";

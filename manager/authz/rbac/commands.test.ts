@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { ContainerSpec, ServiceSpec, TaskSpec } from "../../../model/service/spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { FakeManager, sample } from "../../api/test/fake-manager.ts";
 import { requireAccess } from "../../control/test/features.ts";
 import { authorizeServiceChange } from "./service-effects.ts";

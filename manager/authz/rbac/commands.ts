@@ -1,4 +1,3 @@
-import type { NetworkId, ServiceId, TaskId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -6,6 +5,7 @@ import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NetworkId, ServiceId, TaskId } from "../../../model/shared/id.ts";
 import { notFoundError, permissionError } from "./errors.ts";
 import { requireOwnStack } from "./own-names.ts";
 import { listNetworkPrivileges, listTaskPrivileges } from "./privileges.ts";

@@ -1,5 +1,5 @@
-import { type ErrorCode, SkeinError } from "../../../base/error.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
+import { type ErrorCode, SkeinError } from "../../../model/shared/error.ts";
 
 /**
  * A denial by the permission checks. Its message names only what the caller submitted or may see, and is the same

@@ -1,4 +1,3 @@
-import { asId } from "../../../base/id.ts";
 import type { Permissions } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import {
@@ -20,6 +19,7 @@ import type {
   ServiceSpec,
   TaskSpec,
 } from "../../../model/service/spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 
 /**
  * Lists the settings of the service that could give its containers root access to the nodes. The list is empty if the

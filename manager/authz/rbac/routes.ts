@@ -1,5 +1,5 @@
-import { SkeinError } from "../../../base/error.ts";
 import { type AccessRole, type Caller, hasRequiredRole } from "../../../model/cluster/access.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 
 /** The engine's routes that non-admin roles may call. "*" matches a name that may contain slashes. */
 const engineRoutesByRole = {

@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { getScratchTask } from "../../../model/backup/scratch-task.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { mediaTypes } from "../../../model/image/image.ts";
 import { getRequestedService, getServingService, isHeld } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 

@@ -1,4 +1,3 @@
-import { asId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -18,6 +17,7 @@ import { releaseLabels } from "../../../model/release/release-command.ts";
 import { listContainerAliases } from "../../../model/service/container-name.ts";
 import type { ContainerSpec, ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { AuthorizationError, notFoundError, permissionError } from "./errors.ts";
 import { isOwnVolume } from "./own-names.ts";
 import { listSpecPrivileges } from "./privileges.ts";

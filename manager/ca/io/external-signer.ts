@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import type { ExternalCa } from "../../../model/cluster/cluster.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { commonServerName, getOrganizationalUnit, parseWorkerIdentity } from "../identity.ts";
 import { serverCommonName } from "./certificate.ts";
 import { boolean, encode, oids, sequence } from "./der.ts";

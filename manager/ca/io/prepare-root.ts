@@ -1,8 +1,9 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import type { CaConfig, Cluster, NextRoot, RootCa } from "../../../model/cluster/cluster.ts";
 import { findExternalCasForRoot, isSamePem, type PreparedCa } from "../../../model/cluster/root-ca.ts";
+import { invalid, SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { dayMs, getNodeValidity } from "../renewal.ts";
 import { createRoot, Issuer } from "./certificate.ts";
 import { ExternalSigner } from "./external-signer.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { realRandom } from "../../../base/io/real.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { dayMs } from "../renewal.ts";
 import { createRoot, Issuer, type Root, signNode } from "./certificate.ts";
 import { generateKey, getPublicKey } from "./key.ts";

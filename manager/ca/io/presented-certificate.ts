@@ -1,7 +1,7 @@
 import { createHash, X509Certificate } from "node:crypto";
-import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { CertificateRecord } from "../../../model/node/node.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { type Identity, parseIdentity } from "../identity.ts";
 import { getSigningTime, type Validity } from "../renewal.ts";
 

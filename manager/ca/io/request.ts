@@ -1,6 +1,6 @@
 import { createPrivateKey, sign, verify } from "node:crypto";
-import { SkeinError } from "../../../base/error.ts";
-import { limits } from "../../../base/limit.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import {
   type Asn1,
   bits,

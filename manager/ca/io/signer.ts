@@ -1,7 +1,7 @@
 import type { Clock, Random } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import { findExternalCasForRoot, getSigningRoot } from "../../../model/cluster/root-ca.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { WorkerIdentity } from "../identity.ts";
 import type { Validity } from "../renewal.ts";
 import { Issuer, type ServerSubject } from "./certificate.ts";

@@ -1,5 +1,4 @@
 import { omit } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
 import type { Cluster, SwarmSpec } from "../../../model/cluster/cluster.ts";
 import type { Command } from "../../../model/cluster/command.ts";
@@ -13,6 +12,7 @@ import { getRequestedService } from "../../../model/release/hold.ts";
 import { tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges, findChangedFields } from "../../../model/service/spec-change.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { AuditRule, RowChange } from "../commands/definition.ts";
 
 /** Formats the command like its CLI equivalent, such as "service update shop_web". */

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { convertEvent } from "../../api/convert/event.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";

@@ -1,10 +1,10 @@
 import type { Instant } from "../../../base/clock.ts";
 import { sum } from "../../../base/collections.ts";
-import { limits } from "../../../base/limit.ts";
 import { type AuditBatch, type AuditedChange, type DeniedRequest, isRejection } from "../../../model/cluster/audit.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done } from "../check.ts";
 import type { AuditRule, RowChange } from "../commands/definition.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 

@@ -1,7 +1,7 @@
-import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { AuditRule } from "../commands/definition.ts";
 
 /* Finds the stack of an audit record's object. The result is empty if the object belongs to no stack. */

@@ -1,8 +1,8 @@
-import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { RootChange } from "../../../model/cluster/root-ca.ts";
 import type { Node, TlsDescription } from "../../../model/node/node.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, getCluster } from "../check.ts";
 

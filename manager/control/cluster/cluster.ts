@@ -1,9 +1,9 @@
-import { SkeinError } from "../../../base/error.ts";
-import type { NetworkId } from "../../../base/id.ts";
 import { stateFormat } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult, SeedCommand } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NetworkId } from "../../../model/shared/id.ts";
 import { chooseMeshPool } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway, type SubnetRequest } from "../../../overlay-net/ipam/subnet.ts";
 import { ingressVni } from "../../../overlay-net/ipam/vni.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { SkeinError } from "../../../base/error.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 
 const dayMs = 24 * 3_600_000;

@@ -1,6 +1,3 @@
-import { invalid } from "../../../base/error.ts";
-import type { GrantId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import {
   expiresWhenUnused,
   type Grant,
@@ -13,6 +10,9 @@ import {
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { invalid } from "../../../model/shared/error.ts";
+import type { GrantId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";

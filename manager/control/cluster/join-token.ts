@@ -1,7 +1,7 @@
-import { invalid } from "../../../base/error.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import { type Cluster, getParentTokens } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { invalid } from "../../../model/shared/error.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getCluster } from "../check.ts";
 import type { Context } from "../context.ts";

@@ -1,14 +1,14 @@
 import { type Instant, nanosPerMs } from "../../../base/clock.ts";
-import { precondition } from "../../../base/error.ts";
 import { getFamily } from "../../../base/ip/address.ts";
-import { overlaps, parseSubnet } from "../../../base/ip/ipv4.ts";
-import { limits } from "../../../base/limit.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
 import { isVoter } from "../../../model/node/voter.ts";
+import { precondition } from "../../../model/shared/error.ts";
+import { overlaps, parseSubnet } from "../../../model/shared/ipv4.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { compareStates, markOrphaned } from "../../../model/task/task.ts";
 import {
   allocateNodeIndex,

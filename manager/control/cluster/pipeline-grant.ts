@@ -1,6 +1,6 @@
-import { invalid } from "../../../base/error.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
 import { findUnreviewedCode } from "../../../model/cluster/unreviewed-code.ts";
+import { invalid } from "../../../model/shared/error.ts";
 
 type PipelineGrant = Pick<Grant, "name" | "role" | "stacks" | "privileged" | "oidc">;
 

@@ -1,5 +1,5 @@
-import type { NodeId } from "../../../base/id.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isLive } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getCluster } from "../check.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { findProblems } from "../../problems/problem.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { jumpClock } from "../../io/leader/test/jump-clock.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 

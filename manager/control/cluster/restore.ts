@@ -1,7 +1,6 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { SuspendedWork } from "../../../model/cluster/backup.ts";
 import type { Command, CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
 import { getNextGeneration, listReplacedManagers, mayBeDrill } from "../../../model/cluster/generation.ts";
@@ -10,6 +9,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isOrWillBeManager } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { declinesVote, voterLabel } from "../../../model/shared/voter-label.ts";
 import { isLive } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";

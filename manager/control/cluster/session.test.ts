@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import type { GrantId } from "../../../base/id.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
+import type { GrantId } from "../../../model/shared/id.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 
 const pipelineGrant = {

@@ -1,10 +1,10 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { omit } from "../../../base/collections.ts";
-import { invalid, SkeinError } from "../../../base/error.ts";
 import type { Grant, SessionRequest } from "../../../model/cluster/access.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { type OidcProvider, pipelineSessionMs } from "../../../model/cluster/oidc.ts";
+import { invalid, SkeinError } from "../../../model/shared/error.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Context } from "../context.ts";
 

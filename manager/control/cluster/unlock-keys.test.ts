@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from "vitest";
-import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { getActiveUnlockKeys } from "../../../model/cluster/unlock-keys.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 
 let harness: TestLeader;

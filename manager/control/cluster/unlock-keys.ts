@@ -1,9 +1,9 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { SkeinError } from "../../../base/error.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getNewestUnlockKey } from "../../../model/cluster/unlock-keys.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, getCluster } from "../check.ts";
 

@@ -1,8 +1,8 @@
-import { SkeinError } from "../../../base/error.ts";
-import type { GrantId } from "../../../base/id.ts";
 import { isGrantFor, isSessionOf } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseGrantRequest } from "../../../model/parse/grant-request.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { GrantId } from "../../../model/shared/id.ts";
 import { streamBackup } from "../../api/cluster-backup/routes.ts";
 import { respondCreated, respondNoContent, respondOk, respondWithWarningList } from "../../api/command-route.ts";
 import { readJson } from "../../api/http/body.ts";

@@ -1,6 +1,6 @@
-import { SkeinError } from "../../../base/error.ts";
 import type { NetworkCreateResponse } from "../../../model/api/responses.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../../model/parse/network-spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { json } from "../../api/call.ts";
 import { getIdParameter, respondNoContent } from "../../api/command-route.ts";
 import { requireCreatedId } from "../../api/convert/meta.ts";

@@ -1,11 +1,11 @@
-import { SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { parseNodeSpec } from "../../../model/parse/node-spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { ManagerBackend } from "../../api/backend.ts";
 import type { Call } from "../../api/call.ts";
 import { getIdParameter, respondOk } from "../../api/command-route.ts";

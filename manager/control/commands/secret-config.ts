@@ -1,4 +1,3 @@
-import { asId, type ConfigId, type SecretId } from "../../../base/id.ts";
 import type { CreateResponse } from "../../../model/api/responses.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
@@ -7,6 +6,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../../model/parse/secret-spec.ts";
 import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
+import { asId, type ConfigId, type SecretId } from "../../../model/shared/id.ts";
 import { type ApiResponse, type Call, json } from "../../api/call.ts";
 import { getIdParameter, respondNoContent, respondOk } from "../../api/command-route.ts";
 import { requireCreatedId } from "../../api/convert/meta.ts";

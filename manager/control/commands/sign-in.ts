@@ -1,5 +1,5 @@
-import { asId, type GrantId } from "../../../base/id.ts";
 import type { SessionRequest } from "../../../model/cluster/access.ts";
+import { asId, type GrantId } from "../../../model/shared/id.ts";
 import { getIdParameter, respondCreated, respondNoContent, respondWithWarningList } from "../../api/command-route.ts";
 import { readJson } from "../../api/http/body.ts";
 import { putProvider } from "../../api/routes/skein/oidc.ts";

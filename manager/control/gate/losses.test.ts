@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { LossError } from "../../../model/cluster/loss.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { StackDeployRequest } from "../../../model/stack/api.ts";
 import { deployer, StackClient, type StackFile } from "../../features/stacks/test/client.ts";
 import { StackCluster } from "../../features/stacks/test/cluster.ts";

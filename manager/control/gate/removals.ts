@@ -1,7 +1,7 @@
-import type { NodeId } from "../../../base/id.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { getNodeName } from "../../../model/node/description.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isPreviewService } from "../../../model/stack/preview.ts";
 import { getOldCopy, isDeletedCopy, mayHoldLocalData, servesTasks } from "../../../model/volume/copy-state.ts";
 import { listStandbyCopies } from "../../../model/volume/standby.ts";

@@ -1,8 +1,8 @@
-import { parseSubnet } from "../../../base/ip/ipv4.ts";
-import { parseSubnet6 } from "../../../base/ip/ipv6.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getVni } from "../../../model/network/encryption.ts";
 import type { Network } from "../../../model/network/network.ts";
+import { parseSubnet } from "../../../model/shared/ipv4.ts";
+import { parseSubnet6 } from "../../../model/shared/ipv6.ts";
 import { findPreview } from "../../../model/stack/preview.ts";
 import { type Block, SubnetSet, toBlock } from "../../../overlay-net/ipam/subnet-set.ts";
 import { allocateVni } from "../../../overlay-net/ipam/vni.ts";

@@ -1,12 +1,12 @@
-import { invalid, precondition, SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { containerLabel, getConnectedContainerId } from "../../../model/labels/attachment.ts";
 import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
+import { invalid, precondition, SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { findPool, getReservedAddresses, resolveRequestedIpv6 } from "../../../overlay-net/ipam/network-address.ts";
 import { requireHostAddress } from "../../../overlay-net/ipam/subnet.ts";
 import type { Draft } from "../../store/draft.ts";

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { listIngressNodes } from "../../../model/http/ingress-node.ts";
 import { type EncryptionPhase, getVni, type NodeEncryption } from "../../../model/network/encryption.ts";
@@ -9,6 +8,7 @@ import type { Network } from "../../../model/network/network.ts";
 import { versionLabel } from "../../../model/node/node.ts";
 import { getUnreachableReason, type MeshReachability } from "../../../model/node/reachability.ts";
 import { parseDescription } from "../../../model/parse/node-message.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isAssigned, isDesiredAlive } from "../../../model/task/task.ts";
 import { token } from "../../../overlay-net/nft/script.ts";
 import { Assigner } from "../../assign/assigner.ts";

@@ -1,4 +1,3 @@
-import { invalid, precondition } from "../../../base/error.ts";
 import {
   encryptionLabels,
   getEncryptionProblem,
@@ -10,6 +9,7 @@ import { findMissingSupport, shouldEncrypt, usePublicAddresses } from "../../../
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { invalid, precondition } from "../../../model/shared/error.ts";
 import type { Draft } from "../../store/draft.ts";
 import {
   advanceEncryption,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec } from "../../plan/scenario/spec.ts";
 

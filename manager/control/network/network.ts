@@ -1,5 +1,3 @@
-import { invalid, notImplemented, precondition, SkeinError } from "../../../base/error.ts";
-import type { NetworkId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
@@ -9,6 +7,8 @@ import type { NetworkSpec } from "../../../model/network/network.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { invalid, notImplemented, precondition, SkeinError } from "../../../model/shared/error.ts";
+import type { NetworkId } from "../../../model/shared/id.ts";
 import { isStoppedContainer } from "../../../model/task/standalone.ts";
 import { compareStates, isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { mtuOption } from "../../../overlay-net/container-networking.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { asId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 import { requestOption } from "../../../model/task/standalone.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";

@@ -1,9 +1,9 @@
-import { SkeinError } from "../../../base/error.ts";
 import { isListening } from "../../../model/node/description.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Network, NetworkSpec } from "../../../model/network/network.ts";
 import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { validateNetworkSpec } from "../../../model/parse/network-spec.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { convertNetwork } from "../../api/convert/network.ts";
 import { buildIngressItems } from "../../assign/shared-items.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";

@@ -1,10 +1,10 @@
-import { invalid } from "../../../base/error.ts";
 import { isIpv6 } from "../../../base/ip/address.ts";
-import { contains, overlaps, parseSubnet, subnetSize } from "../../../base/ip/ipv4.ts";
-import { contains6, parseAddress6, parseSubnet6 } from "../../../base/ip/ipv6.ts";
 import { getIpamConfigs, type NetworkAddressing, type Pool, requestsIpv6 } from "../../../model/network/addressing.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import { getHostname, getHostSubnets } from "../../../model/node/description.ts";
+import { invalid } from "../../../model/shared/error.ts";
+import { contains, overlaps, parseSubnet, subnetSize } from "../../../model/shared/ipv4.ts";
+import { contains6, parseAddress6, parseSubnet6 } from "../../../model/shared/ipv6.ts";
 import { getBlocksInUse } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway } from "../../../overlay-net/ipam/subnet.ts";
 import { allocateIpv6Pool } from "../../../overlay-net/ipam/subnet6.ts";

@@ -1,6 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
-import { precondition } from "../../../base/error.ts";
 import { applyBackupLabelEdit } from "../../../model/backup/held-labels.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import {
@@ -23,6 +22,7 @@ import { producesSameTasks } from "../../../model/service/canonical-spec.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import type { Draft } from "../../store/draft.ts";
 
 /*

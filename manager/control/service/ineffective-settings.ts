@@ -1,9 +1,9 @@
-import { invalid } from "../../../base/error.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
 import { findUnenforcedLimit } from "../../../model/service/unsupported-limits.ts";
+import { invalid } from "../../../model/shared/error.ts";
 
 /**
  * Throws INVALID if the spec adds a setting that the cluster would not honor. Settings that the service already has

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { overlap } from "../../../model/operation/overlap.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { findMove } from "../../../model/volume/switch.ts";

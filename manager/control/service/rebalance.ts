@@ -1,5 +1,5 @@
-import { precondition } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findRebalanceBlocker } from "../../volume/replicas.ts";
 import { done, requireRow } from "../check.ts";

@@ -1,5 +1,4 @@
 import { omit } from "../../../base/collections.ts";
-import { precondition } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
@@ -12,6 +11,7 @@ import {
 } from "../../../model/service/revision.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
 import { getAutomaticRollback } from "../../../model/service/update-failure.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";

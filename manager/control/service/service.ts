@@ -1,6 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
-import { notImplemented, precondition, SkeinError } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { withOlderRoutePorts } from "../../../model/http/route-ports.ts";
@@ -35,6 +34,7 @@ import {
   type Service,
 } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { notImplemented, precondition, SkeinError } from "../../../model/shared/error.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
 import { isRevisionStep, type ServiceCheck } from "../../features/feature.ts";

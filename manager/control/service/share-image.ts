@@ -1,7 +1,7 @@
-import { SkeinError } from "../../../base/error.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { ImageOwner, StoredImage } from "../../../model/image/image.ts";
 import { getImageOwner, getStackName, normalizeTag } from "../../../model/image/lookup.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Context } from "../context.ts";
 

@@ -1,9 +1,9 @@
-import { precondition } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getStartedAt, isStopped, withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { getRequestedService, getServingService, isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import type { Draft } from "../../store/draft.ts";
 import { listDataProblems } from "../../volume/slot-data.ts";
 import { getStartWarnings } from "../../volume/writers.ts";

@@ -1,8 +1,8 @@
-import type { ServiceId } from "../../../base/id.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { clamp, parseAutoscale, withReplicas } from "../../../model/labels/features/autoscaling.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import { getMode } from "../../../model/service/service.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";

@@ -1,5 +1,4 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { RunKind } from "../../../model/backup/api.ts";
 import { formatDataSince } from "../../../model/backup/earlier-data.ts";
 import type { DumpJob, MountInspection, VolumesJob } from "../../../model/backup/job.ts";
@@ -22,6 +21,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { compareStates, isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { dayMs, hourMs, Simulation } from "./control/test/simulation.ts";
 import { requireContinuedData } from "./earlier-data.ts";
 

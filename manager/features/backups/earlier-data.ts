@@ -1,12 +1,12 @@
 import type { Instant } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
-import { precondition } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { findBackupOfEarlierData } from "../../../model/backup/earlier-data.ts";
 import { dumpsPrimary } from "../../../model/backup/primary-dump.ts";
 import type { StoredBackup } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
+import { precondition } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { listVolumes, type Replica } from "../../operations/replica.ts";
 import { listSlots } from "../../operations/slots.ts";
 import { findLastNode } from "../../volume/slot-data.ts";

@@ -1,9 +1,9 @@
-import { asId, type NodeId } from "../../../base/id.ts";
 import type { DirectoryInfo, NodeStorage, StorageByNode } from "../../../model/backup/directory.ts";
 import type { LastBackup, RepositoryExpectation } from "../../../model/backup/job.ts";
 import { type BackupRun, type BackupSchedule, getScheduleId, type RunSubject } from "../../../model/backup/run.ts";
 import { clusterRepositoryPath, getRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import { listGoodRuns } from "./control/runs.ts";
 
 /* What the cluster state records about the content of a backup target. */

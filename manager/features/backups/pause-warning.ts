@@ -1,9 +1,9 @@
 import { formatWaitTime } from "../../../base/duration.ts";
-import type { ServiceId } from "../../../base/id.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { backupLabel, getBackupPolicy } from "../../../model/labels/features/backups.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { isDatabaseDirectory } from "../../../model/volume/database.ts";
 
 /** Clients commonly time out after this long. */

@@ -1,5 +1,3 @@
-import { precondition } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { LoadJob } from "../../../model/backup/job.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../model/backup/primary-dump.ts";
 import type { StoredBackup } from "../../../model/backup/stored-backup.ts";
@@ -8,6 +6,8 @@ import { backupLabel, getBackupPolicy } from "../../../model/labels/features/bac
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { isReplica } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { precondition } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { passesPrimaryCheck } from "../../../model/task/checks.ts";
 import { isRunning, type Task } from "../../../model/task/task.ts";
 import { listSlots, selectSlots } from "../../operations/slots.ts";

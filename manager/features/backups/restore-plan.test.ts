@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { getServingService } from "../../../model/release/hold.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isRunning } from "../../../model/task/task.ts";
 import { attractsTasks } from "../../../model/volume/copy-state.ts";
 import { findMove } from "../../../model/volume/switch.ts";

@@ -1,6 +1,4 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { precondition, SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { RestoreJob } from "../../../model/backup/job.ts";
 import { type BackupPart, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -12,6 +10,8 @@ import { getNodeName } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { describeOutsideData, isCertain, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { precondition, SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { getOldCopy, getReservation, isOutdatedCopy, mayHoldLocalData } from "../../../model/volume/copy-state.ts";
 import { listSpecMounts } from "../../../model/volume/data-mount.ts";

@@ -1,11 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
 import { getTargetKind } from "../../../model/backup/target.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getBackupPolicy, selectBackupVolumes } from "../../../model/labels/features/backups.ts";
 import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { hasOlderVersion } from "../../../model/node/version.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isRunning } from "../../../model/task/task.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import { type CompleteStandby, listCompleteStandbys } from "../../../model/volume/standby.ts";

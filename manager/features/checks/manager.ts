@@ -1,6 +1,6 @@
-import type { NodeId } from "../../../base/id.ts";
 import { checkLabels } from "../../../model/labels/checks.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { getTaskChecks } from "../../../model/task/checks.ts";
 import type { RowChange } from "../../assign/feature-assignments.ts";
 import type { IndexedView } from "../../store/reads.ts";

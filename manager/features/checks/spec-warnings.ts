@@ -1,9 +1,9 @@
-import { invalid } from "../../../base/error.ts";
 import { hasReadinessSignal } from "../../../model/labels/checks.ts";
 import { getMinAvailable } from "../../../model/labels/min-available.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { keepsMajority } from "../../../model/service/members.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { invalid } from "../../../model/shared/error.ts";
 import { isDatabaseDirectory } from "../../../model/volume/database.ts";
 import { isRevisionStep, type ServiceCheck } from "../feature.ts";
 

@@ -1,5 +1,4 @@
 import { omit } from "../../../base/collections.ts";
-import type { ServiceId } from "../../../base/id.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getTaggedName } from "../../../model/registry/reference.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
@@ -11,6 +10,7 @@ import {
   recordTagCheck,
 } from "../../../model/service/follow.ts";
 import type { Placement, ServiceSpec } from "../../../model/service/spec.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { describeServiceChange } from "../../control/audit/describe.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";

@@ -1,9 +1,9 @@
-import type { NodeId } from "../../../base/id.ts";
 import { listImageSourceNodes } from "../../../model/image/copies.ts";
 import type { StoredImage } from "../../../model/image/image.ts";
 import type { BlobItem, ImageItem } from "../../../model/image/items.ts";
 import { findTaskImage, getSpecDigest } from "../../../model/image/lookup.ts";
 import type { Node } from "../../../model/node/node.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { listMoves } from "../../../model/volume/switch.ts";
 import type { FeatureAssignments, RowChange } from "../../assign/feature-assignments.ts";

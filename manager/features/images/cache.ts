@@ -1,10 +1,10 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { isImageStoreAvailable, listAvailableImageHolders } from "../../../model/image/copies.ts";
 import type { BlobDescriptor, ImageContent, ImagePlatform, StoredImage } from "../../../model/image/image.ts";
 import { getImageOwner } from "../../../model/image/lookup.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isIndex, isSamePlatform } from "../../../model/registry/manifest.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 
 /** An image from an external registry that a stack needs. */
 export interface RequiredImage {

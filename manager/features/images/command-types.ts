@@ -1,6 +1,6 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { ImageContent, Layer } from "../../../model/image/image.ts";
 import type { ImageCopy } from "../../../model/image/node-protocol.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 
 /** The commands that change the image store. */
 export type ImageCommand =

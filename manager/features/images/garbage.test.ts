@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import { imageLimits, unusedImageGraceMs, uploadGraceMs } from "../../../model/image/limits.ts";
+import { asId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { jumpClock } from "../../io/leader/test/jump-clock.ts";
 import { blobOf, digestOf, ImageScenario } from "./test/image-scenario.ts";
 

@@ -1,6 +1,6 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { findPendingPlan } from "../../../model/stack/stack.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { isMoveActive } from "../../../model/volume/switch.ts";

@@ -1,10 +1,10 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getRequiredImageCopyCount, isImageStoreAvailable, targetImageCopyCount } from "../../../model/image/copies.ts";
 import { type CopyFailure, isCacheOnlyImage, type StoredImage } from "../../../model/image/image.ts";
 import { getExhaustedDirectories, hasNearlyFullDisk } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { ImageReports } from "./command-types.ts";
 
 export interface PlacementInputs {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { mediaTypes, type StoredImage } from "../../../model/image/image.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { FakeManager, sample } from "../../api/test/fake-manager.ts";
 import { findProblems } from "../../problems/problem.ts";
 

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { AssignmentItem } from "../../../model/task/assignment.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { managerFeatures } from "../../control/test/features.ts";

@@ -1,9 +1,9 @@
-import { invalid } from "../../../base/error.ts";
-import type { AlertId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import { type Alert, isHeartbeat } from "../../../model/cluster/alert.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { invalid } from "../../../model/shared/error.ts";
+import type { AlertId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { respondCreated, respondNoContent } from "../../api/command-route.ts";
 import { done, requireRow } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";

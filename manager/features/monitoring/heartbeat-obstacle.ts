@@ -1,7 +1,7 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getConditions } from "../../../model/node/condition.ts";
 import type { Node } from "../../../model/node/node.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { failedOnFullDisk, isLive, type Task } from "../../../model/task/task.ts";
 
 /** Returns the reason why no heartbeat is sent. A heartbeat from a cluster that does not work would hide its outage. */

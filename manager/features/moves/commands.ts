@@ -1,12 +1,12 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import { formatAge } from "../../../base/duration.ts";
-import { precondition, type SkeinError } from "../../../base/error.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { getHostname, getNodeName } from "../../../model/node/description.ts";
 import { admit, describeConflict } from "../../../model/operation/overlap.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { precondition, type SkeinError } from "../../../model/shared/error.ts";
 import { getOldCopy, getReservation, mayBeMounted } from "../../../model/volume/copy-state.ts";
 import { isHostPath } from "../../../model/volume/data-mount.ts";
 import type { MoveCommand, MoveStep, VolumeMove } from "../../../model/volume/move.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { createReplica } from "../../../model/cluster/replica.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { MoveSwitch } from "../../../model/volume/switch.ts";
 import { FakeManager } from "../../api/test/fake-manager.ts";
 import { authorizeMoveData } from "./move-channel.ts";

@@ -1,9 +1,9 @@
 import { type Instant, nanosPerMs } from "../../../base/clock.ts";
-import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { times } from "../../../model/shared/limit.ts";
 import { exitedOnItsOwn, isAssigned, isAvailable } from "../../../model/task/task.ts";
 import type { VolumeMove } from "../../../model/volume/move.ts";
 import type { MoveSwitch } from "../../../model/volume/switch.ts";

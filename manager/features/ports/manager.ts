@@ -1,4 +1,3 @@
-import { invalid } from "../../../base/error.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { publishOnLabel } from "../../../model/labels/load-balancing.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
@@ -6,6 +5,7 @@ import { describeDatabasePort, listOpenDatabasePorts } from "../../../model/netw
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../../model/service/spec.ts";
+import { invalid } from "../../../model/shared/error.ts";
 import { findPendingTakeover, isOpenInProject } from "../../../model/stack/compose-takeover.ts";
 import { isRevisionStep, type ManagerFeature, type ServiceCheck } from "../feature.ts";
 

@@ -1,5 +1,5 @@
 import { nanosPerMs } from "../../../base/clock.ts";
-import { times } from "../../../base/limit.ts";
+import { times } from "../../../model/shared/limit.ts";
 import { findPreview, getPreviewId } from "../../../model/stack/preview.ts";
 import type { FeatureAssignments } from "../../assign/feature-assignments.ts";
 

@@ -1,5 +1,3 @@
-import { invalid, precondition, type SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { getOwner, ownerLabel } from "../../../model/cluster/nested-stacks.ts";
 import { listHostClaims, listRouteReferences } from "../../../model/http/claims.ts";
@@ -13,6 +11,8 @@ import type { NetworkSpec } from "../../../model/network/network.ts";
 import { classifyMount } from "../../../model/service/mount-kind.ts";
 import type { Mount, ServiceSpec } from "../../../model/service/spec.ts";
 import { expandServiceName } from "../../../model/service/volume-name.ts";
+import { invalid, precondition, type SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { getPreviewScope, previewFileName } from "../../../model/shared/preview.ts";
 import { findPreview, type Preview } from "../../../model/stack/preview.ts";
 import { AuthorizationError } from "../../authz/rbac/errors.ts";

@@ -1,6 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
-import { invalid, precondition, SkeinError } from "../../../base/error.ts";
 import type { CommandEnvelope, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
@@ -10,6 +9,7 @@ import { tolerateInvalidSpec } from "../../../model/service/invalid-spec.ts";
 import type { SecretOrConfigSpec } from "../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { validateStackName } from "../../../model/shared/access-name.ts";
+import { invalid, precondition, SkeinError } from "../../../model/shared/error.ts";
 import {
   previewFileName,
   previewLifetimeMs,

@@ -1,9 +1,9 @@
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getOwner } from "../../../model/cluster/nested-stacks.ts";
 import { getImageOwner, getStackName } from "../../../model/image/lookup.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { Preview } from "../../../model/stack/preview.ts";
 import { done } from "../../control/check.ts";
 import type { Context } from "../../control/context.ts";

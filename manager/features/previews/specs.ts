@@ -1,5 +1,4 @@
 import { omit } from "../../../base/collections.ts";
-import { precondition } from "../../../base/error.ts";
 import { findBackupTarget } from "../../../model/backup/coverage.ts";
 import { dumpsPrimary } from "../../../model/backup/primary-dump.ts";
 import { hasGoodBackup } from "../../../model/backup/run.ts";
@@ -13,6 +12,7 @@ import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { getMode, type Service, type SharedSpec } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { previewFileName } from "../../../model/shared/preview.ts";
 import type { Preview } from "../../../model/stack/preview.ts";
 

@@ -1,8 +1,8 @@
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { buildUsedVolumes } from "../../assign/used-volumes.ts";
 import { managerFeatures } from "../../control/test/features.ts";

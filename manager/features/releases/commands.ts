@@ -1,5 +1,3 @@
-import { precondition } from "../../../base/error.ts";
-import type { ServiceId } from "../../../base/id.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { HeldService, HeldUpdateStatus } from "../../../model/release/hold.ts";
 import { getAttemptKey, getRequestedService, isCanaryPhase, isHeld } from "../../../model/release/hold.ts";
@@ -10,6 +8,8 @@ import {
   withUpdateStatus,
 } from "../../../model/release/transitions.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { precondition } from "../../../model/shared/error.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { createActionRoute } from "../../api/command-route.ts";
 import { parseStrictBoolean } from "../../api/http/query.ts";
 import { requireOwnService } from "../../authz/rbac/commands.ts";

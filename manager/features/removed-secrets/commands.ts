@@ -1,6 +1,6 @@
-import { precondition, SkeinError } from "../../../base/error.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import { precondition, SkeinError } from "../../../model/shared/error.ts";
 import { getIdParameter, respondCreated } from "../../api/command-route.ts";
 import { done } from "../../control/check.ts";
 import type { CommandTable } from "../../control/commands/definition.ts";

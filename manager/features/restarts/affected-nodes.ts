@@ -1,9 +1,9 @@
-import type { NodeId, ServiceId } from "../../../base/id.ts";
 import { hasGoodBackup } from "../../../model/backup/run.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { labelNames } from "../../../model/labels/service.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId, ServiceId } from "../../../model/shared/id.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { isHostPath, listSpecMounts } from "../../../model/volume/data-mount.ts";
 import type { RowChange } from "../../assign/feature-assignments.ts";

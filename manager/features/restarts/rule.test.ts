@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { managerFeatures } from "../../control/test/features.ts";
 import { flattenAssignments } from "../../plan/scenario/items.ts";

@@ -1,5 +1,4 @@
 import { getMaximum } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { hasGoodBackup } from "../../../model/backup/run.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
@@ -8,6 +7,7 @@ import { isReplica } from "../../../model/release/hold.ts";
 import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Mount } from "../../../model/service/spec.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { LocalRestart, RestartBlocker } from "../../../model/task/local-restart.ts";
 import {
   compareByAge,

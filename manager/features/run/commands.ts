@@ -1,6 +1,4 @@
 import { omit } from "../../../base/collections.ts";
-import { precondition, SkeinError } from "../../../base/error.ts";
-import type { ServiceId, TaskId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
@@ -10,6 +8,8 @@ import { getServingService } from "../../../model/release/hold.ts";
 import { applyRunRequest, buildRunTaskSpec, type RunRequest, runLeaseMs } from "../../../model/run/run.ts";
 import { isDataMount } from "../../../model/service/mount-kind.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { precondition, SkeinError } from "../../../model/shared/error.ts";
+import type { ServiceId, TaskId } from "../../../model/shared/id.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
 import { json } from "../../api/call.ts";
 import { parseServiceId, respondOk } from "../../api/command-route.ts";

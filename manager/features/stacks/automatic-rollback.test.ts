@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { invalid } from "../../../base/error.ts";
+import { invalid } from "../../../model/shared/error.ts";
 import { getVersion } from "../../../model/shared/kept-services.ts";
 import type { StackFile } from "./test/client.ts";
 import { StackCluster } from "./test/cluster.ts";

@@ -1,8 +1,8 @@
-import type { ServiceId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ComposeOrigin } from "../../../model/service/compose-origin.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import type { StackDeployResponse } from "../../../model/stack/api.ts";
 import { findUnfinishedRevision, type Stack, type StackSpec } from "../../../model/stack/stack.ts";
 import { getIdParameter, respondNoContent } from "../../api/command-route.ts";

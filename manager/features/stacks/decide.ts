@@ -10,7 +10,7 @@ import { type ConfiguredService, isJob } from "../../../model/service/service.ts
 import { describeDownNodes } from "../../../model/shared/down-nodes.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
 import { isSwitching } from "../../../model/stack/compose-takeover.ts";
-import type { DeployStep } from "../../../model/stack/order.ts";
+import type { DeployStep } from "../../../model/stack/deploy-step.ts";
 import { findUnfinishedRevision, type PlannedService, type Stack } from "../../../model/stack/stack.ts";
 import { findCrashLoop } from "../../plan/rollout/crash-loop.ts";
 import type { Failed, Health } from "../../plan/rollout/health.ts";

@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { precondition } from "../../../base/error.ts";
-import type { GrantId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import { complete } from "../../../base/pausable.ts";
 import type { Permissions } from "../../../model/cluster/access.ts";
 import { isReplica } from "../../../model/release/hold.ts";
+import { precondition } from "../../../model/shared/error.ts";
+import type { GrantId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { findNotices } from "../../problems/problem.ts";
 import { createDraft } from "../../store/draft.ts";
 import { advance } from "./control/advance.ts";

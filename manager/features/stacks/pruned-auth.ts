@@ -1,5 +1,5 @@
-import { precondition } from "../../../base/error.ts";
 import { isHttpLabel } from "../../../model/http/route.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { listAuthServices, type NamedLabels } from "../../../model/stack/spec.ts";
 
 interface Pruning {

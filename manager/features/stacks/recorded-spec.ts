@@ -1,8 +1,8 @@
-import { asId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { withStoppedLabel } from "../../../model/labels/stopped.ts";
 import { isSameSpec } from "../../../model/service/canonical-spec.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { getNetworks } from "../../store/index.ts";
 
 /** Converts a service's spec to the form that a revision stores: with network names, and without a restart counter. */

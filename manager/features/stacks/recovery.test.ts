@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { StackRollbackRequest } from "../../../model/stack/api.ts";
 import { joinCommand } from "../../plan/scenario/leader.ts";
 import { StackCluster } from "./test/cluster.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import { listStandbyCopies } from "../../../model/volume/standby.ts";
 import type { FeatureAssignments } from "../../assign/feature-assignments.ts";

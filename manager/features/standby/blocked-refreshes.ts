@@ -1,10 +1,10 @@
-import type { ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getStandbyPolicy } from "../../../model/labels/features/standby.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { sampleVolumeUsers, type VolumeRole } from "../../../model/volume/roles.ts";
 import { listWritableSources } from "../../volume/sidecars.ts";
 import { mayShareNode } from "../../volume/writers.ts";

@@ -1,8 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import type { Standby } from "../../../model/volume/standby.ts";

@@ -1,7 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
-import type { NodeId, ServiceId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
@@ -9,6 +8,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { describeConflict, findBlocker } from "../../../model/operation/overlap.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId, ServiceId } from "../../../model/shared/id.ts";
 import { getReservation, getStandbyState, isChosenCopy } from "../../../model/volume/copy-state.ts";
 import { getDecisionTime } from "../../../model/volume/mark.ts";
 import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";

@@ -1,7 +1,7 @@
-import { precondition, SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { precondition, SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { describeStorageInUse } from "../../../model/shared/standby-storage.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import { type CompleteStandby, findService, isKeptForUser, listStandbyCopies } from "../../../model/volume/standby.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isAssigned, isLive } from "../../../model/task/task.ts";
 import { explainService } from "../../plan/explain.ts";
 import { simulateOutage } from "../../plan/outage.ts";

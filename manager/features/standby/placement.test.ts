@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { describeFailover } from "../../../client/standby.ts";
 import { validateLabelGroups } from "../../../model/labels/registry.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { attractsTasks } from "../../../model/volume/copy-state.ts";
 import { findMove } from "../../../model/volume/switch.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";

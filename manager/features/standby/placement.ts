@@ -1,6 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { getDeletionTime } from "../../../model/cluster/clock-jump.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
@@ -11,6 +10,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { attractsTasks, getOldCopy, getReservation, getStandbyState } from "../../../model/volume/copy-state.ts";
 import {
   findService,

@@ -1,11 +1,11 @@
-import { precondition, SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { precondition, SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import {
   attractsTasks,

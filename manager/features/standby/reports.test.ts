@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { isPermanentOldCopy } from "../../../model/volume/copy-state.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";

@@ -1,8 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { getStandbyState } from "../../../model/volume/copy-state.ts";
 import { listCountsBehind } from "../../../model/volume/refresh-count.ts";
 import { type Standby, unknownOrigin } from "../../../model/volume/standby.ts";

@@ -1,6 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
-import type { ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getStandbyPolicy, type StandbyPolicy } from "../../../model/labels/features/standby.ts";
@@ -8,6 +7,7 @@ import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { getHostname, getNodeName } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { isDatabaseDirectory } from "../../../model/volume/database.ts";
 import { listUnownedStandbys, unknownOrigin } from "../../../model/volume/standby.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { describeFailover } from "../../../client/standby.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { Standby } from "../../../model/volume/standby.ts";
 import type { LeaderPort } from "../../io/controller/controller.ts";
 import { findProblems } from "../../problems/problem.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { getMissingMark } from "../../../model/volume/mark.ts";
 import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";

@@ -1,9 +1,9 @@
-import { precondition } from "../../../base/error.ts";
 import { isDataShareable } from "../../../model/labels/volume-sharing.ts";
 import { findUnsupportedWork } from "../../../model/node/version.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import type { Draft } from "../../store/draft.ts";

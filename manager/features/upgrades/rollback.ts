@@ -1,5 +1,4 @@
 import { omit } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../../model/cluster/volume.ts";
 import { isCacheOnlyImage } from "../../../model/image/image.ts";
@@ -11,6 +10,7 @@ import { isScratchPath } from "../../../model/service/mount-paths.ts";
 import { formatVolumeIgnoreLabel, omitIgnoredData } from "../../../model/service/outside-data.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { mayHoldLocalData, servesTasks } from "../../../model/volume/copy-state.ts";
 import { listSpecMounts } from "../../../model/volume/data-mount.ts";

@@ -1,8 +1,6 @@
 import { createHash } from "node:crypto";
 import type * as grpc from "@grpc/grpc-js";
 import type { Clock, Instant } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
-import { idFromBytes, type NodeId } from "../../../base/id.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { IssuedCertificate } from "../../../model/cluster/command.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
@@ -11,6 +9,8 @@ import { awaitsEncryption } from "../../../model/network/encryption.ts";
 import type { Availability, Role } from "../../../model/node/node.ts";
 import { getSkeinVersion } from "../../../model/node/version.ts";
 import { parseDataPathAddress, parseDescription } from "../../../model/parse/node-message.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { idFromBytes, type NodeId } from "../../../model/shared/id.ts";
 import { findVersionProblem } from "../../../model/shared/supported-versions.ts";
 import { findNoVoteProblem, voterLabel } from "../../../model/shared/voter-label.ts";
 import type { skein } from "../../../proto/gen/skein.js";

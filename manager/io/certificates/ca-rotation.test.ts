@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
 import type { Cluster, RootCa } from "../../../model/cluster/cluster.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { getNextCaRotationStep } from "./ca-rotation.ts";
 

@@ -1,7 +1,7 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 
 /** A step of a CA rotation. */
 export type CaRotationStep =

@@ -1,6 +1,6 @@
 import type * as grpc from "@grpc/grpc-js";
-import { SkeinError } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { fingerprintUnlockKey, seal, verifyProof } from "../../ca/io/seal.ts";
 

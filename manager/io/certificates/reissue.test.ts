@@ -1,10 +1,10 @@
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { createRoot, Issuer, signNode } from "../../ca/io/certificate.ts";
 import { generateKey, getPublicKey } from "../../ca/io/key.ts";
 import { hashPublicKey } from "../../ca/io/presented-certificate.ts";

@@ -1,8 +1,8 @@
 import type { Clock } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { getApiChain } from "../../ca/api-chain.ts";
 import type { Signer } from "../../ca/io/signer.ts";

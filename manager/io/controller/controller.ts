@@ -1,7 +1,7 @@
 import type { Clock, Instant, Random } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Change } from "../../../model/cluster/view.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { ManagerBackend } from "../../api/backend.ts";
 import type { IndexedView } from "../../store/reads.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { withDeadline } from "./node-operations.ts";
 import { VirtualClock } from "./test/virtual-clock.ts";

@@ -1,12 +1,13 @@
 import type { Duplex } from "node:stream";
 import { formatWaitTime } from "../../../base/duration.ts";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { NodeQuery } from "../../../model/node/query.ts";
 import { findUnsupportedWork } from "../../../model/node/version.ts";
 import { parseReplyJson } from "../../../model/parse/node-message.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { type LeaderPort, runWithTimeout } from "./controller.ts";
 
 /** Runs an operation on a node, and returns the unvalidated response. Throws UNAVAILABLE if a connection failed. */

@@ -1,7 +1,7 @@
 import { never } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { Change } from "../../../model/cluster/view.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { Controller, Job, LeaderPort, Planner } from "./controller.ts";
 
 type RuntimePort = Pick<LeaderPort, "view" | "clock" | "log" | "onCommit" | "signal" | "hasUnrecordedClockChange">;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
+import { asId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import { v1 } from "../../../proto/rpc.ts";
 import { digestSharedBuckets } from "../../../worker/io/session/bucket-digests.ts";

@@ -1,5 +1,5 @@
 import { digestJson } from "../../../base/io/digest.ts";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../../../model/task/assignment.ts";
 import { type AssignmentBucket, hasDedicatedBucket } from "../../../model/task/assignment-bucket.ts";
 import type { DesiredAssignments } from "../../assign/assigner.ts";

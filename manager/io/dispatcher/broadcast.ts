@@ -1,4 +1,4 @@
-import type { NodeId } from "../../../base/id.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 
 /** How quickly nodes must be updated. "later" is for changes that can be delayed by a second or two. */
 export type Urgency = "soon" | "later";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { ChannelRelay } from "./channels.ts";
 

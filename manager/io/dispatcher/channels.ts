@@ -1,20 +1,9 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
-import {
-  closeGracefully,
-  createDisconnectedError,
-  createProtocolError,
-  encodeControlFrame,
-  frameTypes,
-} from "../../../base/io/channel-frames.ts";
-import { ChannelStream } from "../../../base/io/channel-stream.ts";
 import { forward } from "../../../base/io/forward.ts";
 import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import {
   type ChannelHeader,
@@ -25,6 +14,17 @@ import {
 import { getHostname } from "../../../model/node/description.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
 import { getChannelQuery } from "../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
+import { times } from "../../../model/shared/limit.ts";
+import {
+  closeGracefully,
+  createDisconnectedError,
+  createProtocolError,
+  encodeControlFrame,
+  frameTypes,
+} from "../../../proto/channel-frames.ts";
+import { ChannelStream } from "../../../proto/channel-stream.ts";
 import type { WorkerIdentity } from "../../ca/identity.ts";
 import type { ManagerFeature } from "../../features/feature.ts";
 

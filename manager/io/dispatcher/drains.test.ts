@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { asId, type NodeId } from "../../../base/id.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import { getItemKey } from "../../../model/task/assignment.ts";
 import { drainTimeoutMs } from "../../../model/task/drain.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";

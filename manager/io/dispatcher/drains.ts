@@ -1,6 +1,6 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
 import { drainQuery } from "../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { drainTimeoutMs } from "../../../model/task/drain.ts";
 import type { Assigner } from "../../assign/assigner.ts";
 import type { Drain } from "../../assign/drain.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { limits } from "../../../base/limit.ts";
 import type { Topics } from "../../../model/node/query.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { handleLeaderRequest } from "../../../worker/io/session/reply.ts";
 import { NodeQueryClient } from "./node-queries.ts";
 

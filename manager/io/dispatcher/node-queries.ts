@@ -1,8 +1,8 @@
-import { SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { findUnsupportedWork } from "../../../model/node/version.ts";
 import { parseReplyJson, sanitizeText } from "../../../model/parse/node-message.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 
 type Query = skein.v1.Question.$Properties;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { asId, type NodeId } from "../../../base/id.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import { drainTimeoutMs, type ProxyDrainRequest, proxyDrainTimeoutMs } from "../../../model/task/drain.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { managerFeatures } from "../../control/test/features.ts";

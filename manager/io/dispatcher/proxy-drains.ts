@@ -1,6 +1,6 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
 import { proxyDrainQuery } from "../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { drainTimeoutMs, lastBackendDrainTimeoutMs, proxyDrainTimeoutMs } from "../../../model/task/drain.ts";
 import type { Drain } from "../../assign/drain.ts";
 import { Broadcast } from "./broadcast.ts";

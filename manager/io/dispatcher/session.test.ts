@@ -1,7 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import { expect, test, vi } from "vitest";
-import { asId } from "../../../base/id.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { Session, type SessionCall, type SessionPort } from "./session.ts";
 
 /** The part of a gRPC stream that a session uses. */

@@ -1,7 +1,4 @@
 import type * as grpc from "@grpc/grpc-js";
-import { SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
-import { limits, times } from "../../../base/limit.ts";
 import { type Generation, isReplacedLeader, toGeneration } from "../../../model/cluster/generation.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { type NodeDescription, type NodeStatus, restartingMessage } from "../../../model/node/node.ts";
@@ -12,6 +9,9 @@ import {
   parseReport,
   sanitizeText,
 } from "../../../model/parse/node-message.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { limits, times } from "../../../model/shared/limit.ts";
 import { findVersionProblem } from "../../../model/shared/supported-versions.ts";
 import { FragmentReceiver, FragmentSender } from "../../../proto/fragments.ts";
 import type { skein } from "../../../proto/gen/skein.js";

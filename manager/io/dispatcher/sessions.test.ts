@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { asId, type NodeId } from "../../../base/id.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import { FragmentReceiver } from "../../../proto/fragments.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { v1 } from "../../../proto/rpc.ts";

@@ -1,6 +1,6 @@
 import { AdaptiveDebounce } from "../../../base/adaptive-debounce.ts";
-import { SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { CommittedChange } from "../../api/backend.ts";
 import type { Assigner } from "../../assign/assigner.ts";
 import { Broadcast } from "./broadcast.ts";

@@ -1,4 +1,4 @@
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { v1 } from "../../../proto/rpc.ts";
 import type { SharedPart } from "../../assign/shared-part.ts";
 

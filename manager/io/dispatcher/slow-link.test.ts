@@ -1,9 +1,9 @@
 import { finished } from "node:stream/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { realRandom } from "../../../base/io/real.ts";
 import { describeNode } from "../../../daemon/start-worker.ts";
 import { engineChannel } from "../../../model/node/channel.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
 import { SlowLink } from "../../../raft/test/slow-link.ts";

@@ -1,8 +1,8 @@
 import { EventEmitter } from "node:events";
 import { afterEach, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { realRandom } from "../../../base/io/real.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { taskStates } from "../../../model/task/task.ts";
 import { Random } from "../../../raft/test/random.ts";
 import { soakSize } from "../../../raft/test/soak.ts";

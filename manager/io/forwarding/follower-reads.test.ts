@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { createState } from "../../store/state.ts";
 import { FollowerReads } from "./follower-reads.ts";
 

@@ -1,11 +1,11 @@
 import { setImmediate } from "node:timers/promises";
 import type { Instant } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { RaftNode } from "../../../raft/io/types.ts";

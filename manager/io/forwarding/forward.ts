@@ -1,5 +1,5 @@
 import * as grpc from "@grpc/grpc-js";
-import { SkeinError } from "../../../base/error.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import {
   fromServiceError,

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type * as grpc from "@grpc/grpc-js";
-import { SkeinError } from "../../../base/error.ts";
-import { times } from "../../../base/limit.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { times } from "../../../model/shared/limit.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
 import { managers } from "../../../proto/rpc.ts";

@@ -1,9 +1,9 @@
 import type { Duplex } from "node:stream";
 import type * as grpc from "@grpc/grpc-js";
-import { SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
-import { ChannelStream, sendChannelHeader } from "../../../base/io/channel-stream.ts";
 import type { ChannelHeader, ChannelRequest } from "../../../model/node/channel.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { ChannelStream, sendChannelHeader } from "../../../proto/channel-stream.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { ForwardedRequest, ForwardedResponse } from "../../api/backend.ts";

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { never } from "../../../base/clock.ts";
-import { asId, type Id } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import { complete } from "../../../base/pausable.ts";
 import type { AuditBatch, AuditedChange } from "../../../model/cluster/audit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { asId, type Id } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { managerFeatures } from "../../control/test/features.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { apply, createState, type State } from "../../store/state.ts";

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { TestLeader } from "../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";

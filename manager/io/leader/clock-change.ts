@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
-import { limits } from "../../../base/limit.ts";
 import type { ClockJump } from "../../../model/cluster/clock-jump.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { getOldCopy } from "../../../model/volume/copy-state.ts";
 import type { Draft } from "../../store/draft.ts";
 import { countJsonBytes } from "../../store/entry-size.ts";

@@ -1,6 +1,5 @@
 import type { Clock } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { realClock } from "../../../base/io/real.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { ClockJump } from "../../../model/cluster/clock-jump.ts";
@@ -9,6 +8,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
 import { clockQuery } from "../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { State } from "../../store/state.ts";
 import { fetchManagerTime } from "../certificates/manager-time.ts";

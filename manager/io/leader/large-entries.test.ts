@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import { complete } from "../../../base/pausable.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { asId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
 import { managerFeatures } from "../../control/test/features.ts";
 import { UnplannableError } from "../../plan/fault/unplannable.ts";

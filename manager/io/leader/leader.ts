@@ -1,8 +1,7 @@
 import type { Duplex } from "node:stream";
 import { assertPresent } from "../../../base/assert.ts";
 import type { Clock, Instant, Random } from "../../../base/clock.ts";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
-import { asId, idFromBytes, type NodeId, type ServiceId } from "../../../base/id.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { watchClockJumps } from "../../../base/io/clock-jump.ts";
 import { createLoadMeter } from "../../../base/io/load.ts";
 import { probePort } from "../../../base/io/probe-port.ts";
@@ -22,6 +21,8 @@ import type { NodeClient } from "../../../model/node/query.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Move } from "../../../model/service/rebalance.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, idFromBytes, type NodeId, type ServiceId } from "../../../model/shared/id.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { RaftNode } from "../../../raft/io/types.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { Leases } from "./leases.ts";
 
 const [a, b] = [asId<"node">("a"), asId<"node">("b")];

@@ -1,5 +1,5 @@
-import type { NodeId } from "../../../base/id.ts";
-import { times } from "../../../base/limit.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { times } from "../../../model/shared/limit.ts";
 import { DelayTracker } from "../../../raft/core/delay-tracker.ts";
 
 interface Lease {

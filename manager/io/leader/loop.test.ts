@@ -1,11 +1,11 @@
 import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { limits, times } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { asId } from "../../../model/shared/id.ts";
+import { limits, times } from "../../../model/shared/limit.ts";
 import { NotLeaderError, OutcomeUnknownError, QueueFullError } from "../../../raft/io/errors.ts";
 import type { CommandDefinition } from "../../control/commands/definition.ts";
 import { execute } from "../../control/control.ts";

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { never } from "../../../base/clock.ts";
-import { asId } from "../../../base/id.ts";
-import { limits, times } from "../../../base/limit.ts";
 import { complete } from "../../../base/pausable.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { asId } from "../../../model/shared/id.ts";
+import { limits, times } from "../../../model/shared/limit.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 import type { Context } from "../../control/context.ts";
 import { managerFeatures } from "../../control/test/features.ts";

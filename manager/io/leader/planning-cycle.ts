@@ -1,11 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
-import { invalid, SkeinError } from "../../../base/error.ts";
-import { limits } from "../../../base/limit.ts";
 import { type Pausable, stopOnAbort } from "../../../base/pausable.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { LossError } from "../../../model/cluster/loss.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Change } from "../../../model/cluster/view.ts";
+import { invalid, SkeinError } from "../../../model/shared/error.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { trimAuditLog } from "../../control/audit/record.ts";
 import type { Context } from "../../control/context.ts";
 import { executePausably } from "../../control/control.ts";

@@ -1,6 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import type { Id } from "../../../base/id.ts";
 import type { Pausable } from "../../../base/pausable.ts";
+import type { Id } from "../../../model/shared/id.ts";
 import { findFaultyRows } from "../../plan/fault/faulty-rows.ts";
 import type { UnplannableError } from "../../plan/fault/unplannable.ts";
 import { PlanCache } from "../../plan/index/plan-cache.ts";

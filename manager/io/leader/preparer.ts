@@ -1,8 +1,8 @@
-import { SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { runInSlices } from "../../../base/io/slices.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Completion } from "../../control/commands/definition.ts";
 import type { Context } from "../../control/context.ts";
 import { prepareCommand } from "../../control/control.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { ReconnectGrace } from "./reconnect-grace.ts";
 
 const [a, b, c] = [asId<"node">("a"), asId<"node">("b"), asId<"node">("c")];

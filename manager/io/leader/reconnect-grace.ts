@@ -1,4 +1,4 @@
-import type { NodeId } from "../../../base/id.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 
 export interface ReconnectGraceTimes {
   readonly now: number;

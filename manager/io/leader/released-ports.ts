@@ -1,7 +1,7 @@
-import type { NodeId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { isListening } from "../../../model/node/description.ts";
 import { listeningPortsQuery } from "../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { HostListenerError } from "../../store/published-ports.ts";
 import { type LeaderPort, runWithTimeout } from "../controller/controller.ts";
 

@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 
 /**
  * Tracks the services whose last update was a no-op. For such a service, Docker reports the current spec as

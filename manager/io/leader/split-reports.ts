@@ -1,6 +1,6 @@
-import { limits } from "../../../base/limit.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 import { countTextBytes, EntrySize } from "../../store/entry-size.ts";
 

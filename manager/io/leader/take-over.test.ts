@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import { features } from "../../features/registry.ts";
 import type { SessionCall } from "../dispatcher/session.ts";
 import { startManager } from "../test/single-manager.ts";

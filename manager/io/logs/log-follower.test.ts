@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { Task, TaskState } from "../../../model/task/task.ts";
 import { sampleNode, sampleTask } from "../../../scheduler/test/sample.ts";
 import type { CommittedChange, LogsRequest } from "../../api/backend.ts";

@@ -1,5 +1,5 @@
-import type { NodeId, TaskId } from "../../../base/id.ts";
 import { getNodeName } from "../../../model/node/description.ts";
+import type { NodeId, TaskId } from "../../../model/shared/id.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogsRequest } from "../../api/backend.ts";
 import { getTargetTasks, hasLog, isTargetTask, type LogReader, type PlacedTask, type RelayPort } from "./log-source.ts";

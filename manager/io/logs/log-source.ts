@@ -1,8 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { TimestampedLogLine } from "../../../model/shared/log-position.ts";
 import { getRun } from "../../../model/task/role.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { sampleNode, sampleTask } from "../../../scheduler/test/sample.ts";
 import { createState, restoreState } from "../../store/state.ts";

@@ -1,8 +1,8 @@
 import * as grpc from "@grpc/grpc-js";
-import { SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import { sanitizeText, sanitizeTimestamp } from "../../../model/parse/node-message.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
 import type { dispatcher } from "../../../proto/rpc.ts";

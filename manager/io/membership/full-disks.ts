@@ -1,7 +1,7 @@
-import { SkeinError } from "../../../base/error.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { RaftStatus } from "../../../raft/io/types.ts";
 
 /* Managers with no disk space for the Raft log still respond to heartbeats, but can neither vote nor store entries. */

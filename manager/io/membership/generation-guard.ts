@@ -1,5 +1,4 @@
 import type { Clock } from "../../../base/clock.ts";
-import { asId, type ClusterId, type NodeId } from "../../../base/id.ts";
 import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
 import {
   type Generation,
@@ -8,6 +7,7 @@ import {
   listRivalAddresses,
 } from "../../../model/cluster/generation.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { asId, type ClusterId, type NodeId } from "../../../model/shared/id.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { isRemoved } from "../../ca/issue.ts";
 

@@ -1,11 +1,12 @@
 import type * as grpc from "@grpc/grpc-js";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { isIpAddress } from "../../../base/ip/address.ts";
 import { listAdmissionObstacles } from "../../../model/network/encryption-progress.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { hasOlderVersion } from "../../../model/node/version.ts";
 import { isVoter } from "../../../model/node/voter.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { NotLeaderError } from "../../../proto/grpc-error.ts";
 import { managers } from "../../../proto/rpc.ts";

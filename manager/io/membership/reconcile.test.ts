@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import type { Node, Role } from "../../../model/node/node.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { getNextMembershipAction, type MembershipState, UnknownMembers, unknownMemberTimeoutMs } from "./reconcile.ts";
 import { joinsAsLearner } from "./votes.ts";
 

@@ -1,5 +1,5 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { ManagerRecord, Node } from "../../../model/node/node.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { Member, RaftStatus } from "../../../raft/io/types.ts";
 import { keepsQuorum, type Voter } from "../../control/context.ts";
 import { isHealthy } from "./full-disks.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { conditionRules } from "../../../model/node/condition.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { RaftStatus } from "../../../raft/io/types.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";

@@ -1,6 +1,6 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { findNonVoter } from "../../../model/node/voter.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { MembershipChange, RaftStatus } from "../../../raft/io/types.ts";
 import { isHealthy } from "./full-disks.ts";
 

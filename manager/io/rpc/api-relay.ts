@@ -1,14 +1,14 @@
 import { createServer, type Server } from "node:https";
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getHost } from "../../../model/network/host-port.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import { parseWorkerIdentity } from "../../ca/identity.ts";
 import type { ServerNames } from "../../ca/io/server-certificate.ts";
 import type { SignerOptions } from "../../ca/io/signer.ts";

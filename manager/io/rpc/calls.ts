@@ -1,9 +1,9 @@
 import type { EventEmitter } from "node:events";
 import type * as grpc from "@grpc/grpc-js";
-import { SkeinError } from "../../../base/error.ts";
 import { realClock } from "../../../base/io/real.ts";
 import { wait } from "../../../base/io/wait.ts";
-import { limits, times } from "../../../base/limit.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { limits, times } from "../../../model/shared/limit.ts";
 import {
   fromServiceError,
   getRedirect,

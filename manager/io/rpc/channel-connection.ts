@@ -1,7 +1,7 @@
 import type { TLSSocket } from "node:tls";
-import { SkeinError } from "../../../base/error.ts";
-import { closeGracefully, encodeErrorFrame, frameTypes, readControlFrame } from "../../../base/io/channel-frames.ts";
-import { times } from "../../../base/limit.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { times } from "../../../model/shared/limit.ts";
+import { closeGracefully, encodeErrorFrame, frameTypes, readControlFrame } from "../../../proto/channel-frames.ts";
 import {
   type AccessOptions,
   type AuthenticatedCall,

@@ -1,6 +1,6 @@
 import * as grpc from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { authority } from "../../../proto/rpc.ts";
 import { allowedCallers } from "../../authz/node-rpc.ts";
 import { generateKey } from "../../ca/io/key.ts";

@@ -1,11 +1,11 @@
 import type * as grpc from "@grpc/grpc-js";
 import { assertPresent } from "../../../base/assert.ts";
-import { precondition, SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import { describeOlderManager } from "../../../model/node/version.ts";
 import { parseAttachmentJson } from "../../../model/parse/node-message.ts";
+import { precondition, SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
 import { authority, dispatcher, managers } from "../../../proto/rpc.ts";

@@ -1,11 +1,11 @@
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { describeUsedPort } from "../../../model/network/host-ports.ts";
 import { getNodeName } from "../../../model/node/description.ts";
 import type { NodeQuery } from "../../../model/node/query.ts";
 import { missingPathsQuery, usedPortsQuery } from "../../../model/parse/node-queries.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { times } from "../../../model/shared/limit.ts";
 import type { MoveSwitch } from "../../../model/volume/switch.ts";
 import type { ManagerBackend } from "../../api/backend.ts";
 import { listHostPorts, listRequiredPaths } from "../../operations/task-needs.ts";

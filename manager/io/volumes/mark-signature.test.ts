@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { parseInventoryReply } from "../../../model/parse/volume-message.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { getMissingMark, type VolumeMark } from "../../../model/volume/mark.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { createDraft } from "../../store/draft.ts";

@@ -1,6 +1,6 @@
-import type { ServiceId } from "../../../base/id.ts";
 import { filledPathsQuery } from "../../../model/parse/node-queries.ts";
 import { getServingService } from "../../../model/release/hold.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { listSpecMounts } from "../../../model/volume/data-mount.ts";
 import { listUnsearchedPaths } from "../../volume/path-search.ts";
 import { type Controller, type Job, type LeaderPort, runWithTimeout } from "../controller/controller.ts";

@@ -1,7 +1,7 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { lastWriteQuery, refreshCountsQuery } from "../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { getLastDecisionTime } from "../../../model/volume/mark.ts";
 import { applyDecision, listCountsBehind, type RefreshCount } from "../../../model/volume/refresh-count.ts";
 import { listRequiredCounts } from "../../operations/restored-copies.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { VirtualLeader } from "../controller/test/virtual-leader.ts";
 import { createVolumeReportController, reportTimeoutMs } from "./volume-collector.ts";

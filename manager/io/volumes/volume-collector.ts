@@ -1,7 +1,7 @@
-import type { NodeId } from "../../../base/id.ts";
 import { getVolumeStoreId } from "../../../model/cluster/volume.ts";
 import type { NodeClient } from "../../../model/node/query.ts";
 import { volumeListQuery } from "../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isReportAwaited } from "../../volume/copies.ts";
 import type { Controller, Job, LeaderPort } from "../controller/controller.ts";
 import { verifyMarks } from "./mark-signature.ts";

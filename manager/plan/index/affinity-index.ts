@@ -1,7 +1,7 @@
-import type { ServiceId } from "../../../base/id.ts";
 import { getAntiAffinityNames } from "../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 
 /** Tracks the services with affinity rules, so that placement can skip affinity checks for all other services. */
 export class AffinityIndex {

@@ -1,8 +1,8 @@
-import type { ServiceId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Affinity, AffinityTerm } from "../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { findPreview } from "../../../model/stack/preview.ts";
 import type { AffinityRules, TaskCounter } from "../../../scheduler/affinity.ts";
 

@@ -1,7 +1,7 @@
-import { limits } from "../../../base/limit.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { countJsonBytes, EntrySize, type TaskSizeFields } from "../../store/entry-size.ts";
 
 /**

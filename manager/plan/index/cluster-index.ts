@@ -1,9 +1,9 @@
 import { addToCount } from "../../../base/collections.ts";
-import type { NetworkId, NodeId, ServiceId, TaskId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NetworkId, NodeId, ServiceId, TaskId } from "../../../model/shared/id.ts";
 import { holdsAddresses, isAssigned, isLive, type Task, taskStates } from "../../../model/task/task.ts";
 import { Fleet } from "../../../scheduler/fleet.ts";
 import type { Host } from "../../../scheduler/host.ts";

@@ -1,7 +1,7 @@
 import { omit } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { ClusterIndex } from "./cluster-index.ts";

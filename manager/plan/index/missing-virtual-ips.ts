@@ -1,6 +1,6 @@
-import type { ServiceId } from "../../../base/id.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { getNetworks } from "../../store/index.ts";
 
 /** Tracks services that lack a virtual IP on one of their networks, usually because the network was full. */

@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
-import { asId } from "../../../base/id.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
 import { mayBeMounted } from "../../../model/volume/copy-state.ts";
 import { hasDataMounts } from "../../../model/volume/data-mount.ts";

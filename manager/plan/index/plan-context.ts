@@ -1,5 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { Id } from "../../../base/id.ts";
+import type { Id } from "../../../model/shared/id.ts";
 import type { PlanErrors } from "../fault/plan-errors.ts";
 import type { Budget } from "./budget.ts";
 import type { ClusterIndex } from "./cluster-index.ts";

@@ -1,5 +1,5 @@
 import { Heap } from "../../../base/heap.ts";
-import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
+import type { NodeId, ServiceId, TaskId } from "../../../model/shared/id.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { PlacementFailure } from "../../../scheduler/placement-failure.ts";

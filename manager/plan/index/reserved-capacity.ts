@@ -1,4 +1,4 @@
-import type { NodeId, ServiceId } from "../../../base/id.ts";
+import type { NodeId, ServiceId } from "../../../model/shared/id.ts";
 import type { Fleet } from "../../../scheduler/fleet.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { Demand } from "../../../scheduler/load.ts";

@@ -1,5 +1,5 @@
-import type { NodeId, TaskId } from "../../../base/id.ts";
 import { isReplica } from "../../../model/release/hold.ts";
+import type { NodeId, TaskId } from "../../../model/shared/id.ts";
 import { getRun, isCommand } from "../../../model/task/role.ts";
 import { isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 

@@ -1,6 +1,6 @@
-import type { NodeId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { compareByAge, isDesiredAlive, type Task } from "../../../model/task/task.ts";
 
 /**

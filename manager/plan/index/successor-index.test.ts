@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { sampleNode, sampleSpec, sampleTask } from "../../../scheduler/test/sample.ts";
 import { createState } from "../../store/state.ts";

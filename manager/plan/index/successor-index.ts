@@ -1,4 +1,4 @@
-import type { ServiceId, TaskId } from "../../../base/id.ts";
+import type { ServiceId, TaskId } from "../../../model/shared/id.ts";
 import { isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts";
 import type { SuccessorPair } from "../../../scheduler/service-load.ts";
 

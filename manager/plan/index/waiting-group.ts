@@ -1,4 +1,4 @@
-import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
+import type { NodeId, ServiceId, TaskId } from "../../../model/shared/id.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isSuccessor, type Task } from "../../../model/task/task.ts";
 import type { PlacementFailure } from "../../../scheduler/placement-failure.ts";

@@ -1,11 +1,11 @@
-import { SkeinError } from "../../../base/error.ts";
-import type { NetworkId } from "../../../base/id.ts";
-import { parseSubnet } from "../../../base/ip/ipv4.ts";
 import { hasManagedAddresses } from "../../../model/network/local.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { getRequestedService, getServingService, hasServingConfig, isHeld } from "../../../model/release/hold.ts";
 import type { ConfiguredService, Service, VirtualIp } from "../../../model/service/service.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NetworkId } from "../../../model/shared/id.ts";
+import { parseSubnet } from "../../../model/shared/ipv4.ts";
 import { isTerminal, type NetworkAttachment, type Task } from "../../../model/task/task.ts";
 import { allocateNextAddress, findPool, getIpv6AddressField } from "../../../overlay-net/ipam/network-address.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";

@@ -1,8 +1,8 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getVolumeStoreId } from "../../../model/cluster/volume.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isAssigned, isLive } from "../../../model/task/task.ts";
 import { findService, listCompleteStandbys, type Standby } from "../../../model/volume/standby.ts";
 import { findSwitch } from "../../../model/volume/switch.ts";

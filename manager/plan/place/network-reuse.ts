@@ -1,8 +1,8 @@
-import { overlaps, parseSubnet } from "../../../base/ip/ipv4.ts";
 import { getIpv4Pools } from "../../../model/network/addressing.ts";
 import { getVni } from "../../../model/network/encryption.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
+import { overlaps, parseSubnet } from "../../../model/shared/ipv4.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks } from "../../store/index.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { versionLabel } from "../../../model/node/node.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { ScenarioRunner } from "../scenario/runner.ts";
 

@@ -1,5 +1,4 @@
 import { assertPresent } from "../../../base/assert.ts";
-import type { ServiceId, TaskId } from "../../../base/id.ts";
 import type { Pausable } from "../../../base/pausable.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
@@ -7,6 +6,7 @@ import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { getServingService, hasServingConfig } from "../../../model/release/hold.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
+import type { ServiceId, TaskId } from "../../../model/shared/id.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";

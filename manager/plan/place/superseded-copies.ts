@@ -1,5 +1,5 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { getReservation } from "../../../model/volume/copy-state.ts";
 import { hasDataMounts } from "../../../model/volume/data-mount.ts";

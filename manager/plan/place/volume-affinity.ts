@@ -1,5 +1,4 @@
 import { omit } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
@@ -8,6 +7,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { findTakeoverNode } from "../../../model/stack/compose-takeover.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isLive, mayBeRunning, type Task } from "../../../model/task/task.ts";

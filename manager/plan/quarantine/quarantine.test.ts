@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { createDraft } from "../../store/draft.ts";
 import type { FaultyRow } from "../fault/unplannable.ts";
 import { ScenarioRunner } from "../scenario/runner.ts";

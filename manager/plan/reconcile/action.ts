@@ -1,10 +1,10 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
-import type { NodeId, TaskId } from "../../../base/id.ts";
 import type { ReleaseCommand } from "../../../model/release/release-command.ts";
 import type { JobRuns } from "../../../model/service/job-run.ts";
 import type { RebalanceStatus } from "../../../model/service/rebalance.ts";
 import type { UpdateStatus } from "../../../model/service/service.ts";
+import type { NodeId, TaskId } from "../../../model/shared/id.ts";
 import type { TaskOrigin } from "../../../model/task/origin.ts";
 import type { CanaryRole, TaskRole } from "../../../model/task/role.ts";
 import type { DesiredState, Task, TaskMove, TaskRestart } from "../../../model/task/task.ts";

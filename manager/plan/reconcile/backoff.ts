@@ -1,10 +1,10 @@
 import { backoffDelay } from "../../../base/backoff.ts";
 import { type Instant, nanosPerMs } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
-import { times } from "../../../base/limit.ts";
 import { type BackOff, parseBackOff } from "../../../model/labels/service.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { times } from "../../../model/shared/limit.ts";
 import { isStartFailure } from "../../../model/task/start-failure.ts";
 import { failedOnFullDisk, type Task, type TaskRestart } from "../../../model/task/task.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { ClosedPorts } from "../../../model/task/closed-ports.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { Assigner } from "../../assign/assigner.ts";

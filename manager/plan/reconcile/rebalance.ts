@@ -1,7 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum, getMinimum } from "../../../base/collections.ts";
-import type { ServiceId, TaskId } from "../../../base/id.ts";
-import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { withHttpRoutePorts } from "../../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
@@ -9,6 +7,8 @@ import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { isReplica } from "../../../model/release/hold.ts";
 import { isSpreadByDefault, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { ServiceId, TaskId } from "../../../model/shared/id.ts";
+import { times } from "../../../model/shared/limit.ts";
 import { failsReadyCheck } from "../../../model/task/checks.ts";
 import { exitedOnItsOwn, getUpSince, isAssigned, isLive, isUp, type Task } from "../../../model/task/task.ts";
 import { findRejectingFilter } from "../../../scheduler/filter.ts";

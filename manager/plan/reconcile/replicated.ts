@@ -1,10 +1,10 @@
 import { getMinimum } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Pausable } from "../../../base/pausable.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
 import { findSlotLock } from "../../../model/service/slot-lock.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isAvailable, type Task } from "../../../model/task/task.ts";
 import { pinsReplicas } from "../../volume/replicas.ts";

@@ -1,10 +1,10 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getNextRun, type Schedule, scanDueTimes } from "../../../model/labels/schedule.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { appendRun, endActiveRun, findActiveRun, type JobRuns } from "../../../model/service/job-run.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import { times } from "../../../model/shared/limit.ts";
 import { mergeResults, noActions, type ReconcileResult } from "./action.ts";
 import type { JobResult } from "./job.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "../../../base/id.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isStartFailure } from "../../../model/task/start-failure.ts";
 import { isLive, type Task, type TaskRestart } from "../../../model/task/task.ts";
 import { confirmPlacement } from "../../../scheduler/place.ts";

@@ -1,8 +1,8 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
-import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { times } from "../../../model/shared/limit.ts";
 import { isDesiredAlive, isTerminal, mayBeRunning, type Task } from "../../../model/task/task.ts";
 import { getReplicaOrder } from "../../volume/single-writer.ts";
 import { getReplacementTime } from "./down-node.ts";

@@ -1,10 +1,10 @@
-import { asId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseDevices } from "../../../model/labels/container.ts";
 import { insistsOnStartFirst } from "../../../model/labels/update-order.ts";
 import { getFailureAction } from "../../../model/service/failure-action.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { getReplicaOrder } from "../../volume/single-writer.ts";
 
 interface Input {

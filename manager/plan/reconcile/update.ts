@@ -1,6 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { getMaximum, getMinimum, omit } from "../../../base/collections.ts";
-import { isUnhealthyError } from "../../../base/docker/unhealthy.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { insistsOnStartFirst } from "../../../model/labels/update-order.ts";
@@ -11,6 +10,7 @@ import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { describeTaskFailure } from "../../../model/service/update-failure.ts";
+import { isUnhealthyError } from "../../../model/shared/unhealthy.ts";
 import { failsReadyCheck } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";

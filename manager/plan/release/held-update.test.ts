@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { isHeld, isReplica } from "../../../model/release/hold.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isCommand } from "../../../model/task/role.ts";
 import { isAssigned, isAvailable, isTerminal, type Task } from "../../../model/task/task.ts";
 import { soakSize } from "../../../raft/test/soak.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { isExcludedFromTraffic } from "../../../model/release/hold.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { Simulation } from "../../features/backups/control/test/simulation.ts";
 
 function createRun(cluster: Simulation, request = {}) {

@@ -1,6 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
 import { omit } from "../../../base/collections.ts";
-import type { ServiceId } from "../../../base/id.ts";
 import type { RolloutNote, RolloutScope, RolloutStatus } from "../../../model/api/rollout-responses.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
@@ -21,6 +20,7 @@ import {
   type UpdateStatus,
 } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
+import type { ServiceId } from "../../../model/shared/id.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { updateInProgress } from "../reconcile/update.ts";
 import { getUpdateConfig } from "../reconcile/update-config.ts";

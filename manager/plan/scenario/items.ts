@@ -1,5 +1,5 @@
 import { assertPresent } from "../../../base/assert.ts";
-import type { NodeId } from "../../../base/id.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { AssignmentItem, Assignments } from "../../../model/task/assignment.ts";
 import { Assigner, type DesiredAssignments } from "../../assign/assigner.ts";
 import { managerFeatures } from "../../control/test/features.ts";

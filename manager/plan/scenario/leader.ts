@@ -1,11 +1,11 @@
 import { assert, assertPresent } from "../../../base/assert.ts";
 import { type Instant, never } from "../../../base/clock.ts";
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type Id, type NodeId } from "../../../base/id.ts";
 import type { SwarmSpec } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Change } from "../../../model/cluster/view.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type Id, type NodeId } from "../../../model/shared/id.ts";
 import type { Voter } from "../../control/context.ts";
 import { execute } from "../../control/control.ts";
 import { observe } from "../../control/observe.ts";

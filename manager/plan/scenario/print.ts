@@ -1,10 +1,10 @@
-import type { NodeId } from "../../../base/id.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { JobRun } from "../../../model/service/job-run.ts";
 import type { Move } from "../../../model/service/rebalance.ts";
 import { getCurrentRevision, listRevisions } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import { listDnsOnlyTasks, selectBackends } from "../../../model/task/backends.ts";
 import { failsReadyCheck, passesPrimaryCheck } from "../../../model/task/checks.ts";

@@ -1,6 +1,6 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { nodeStatus } from "./leader.ts";
 import { ScenarioRunner } from "./runner.ts";
 

@@ -1,12 +1,12 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { unhealthyError } from "../../../base/docker/unhealthy.ts";
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { NodeDescription, NodeSpec } from "../../../model/node/node.ts";
 import type { OutageCause } from "../../../model/node/outage.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
+import { unhealthyError } from "../../../model/shared/unhealthy.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 import {
   compareStates,

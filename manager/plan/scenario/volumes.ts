@@ -1,10 +1,10 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { findMove } from "../../../model/volume/switch.ts";
 import type { TestLeader } from "./leader.ts";
 

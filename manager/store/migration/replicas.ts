@@ -1,8 +1,8 @@
 import { omit } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { createReplica, isGlobal } from "../../../model/cluster/replica.ts";
 import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { compareByAge, type Task } from "../../../model/task/task.ts";
 import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import { expandMounts, followsVolumes, getNextTask, getTemplateNode, inferCopies } from "../../volume/copies.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { getAuthForImage } from "../../../model/service/registry-auth.ts";
 import { getUpdateFailure } from "../../../model/service/update-failure.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { v1 } from "../../../proto/rpc.ts";
 import { sampleTask } from "../../../scheduler/test/sample.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { omit } from "../../../base/collections.ts";
-import { asId } from "../../../base/id.ts";
 import { getTaskPort } from "../../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { listFencedAddresses } from "../../assign/fenced-addresses.ts";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { createDraft } from "../draft.ts";

@@ -1,8 +1,8 @@
 import { omit } from "../../../base/collections.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
 import { createReplica } from "../../../model/cluster/replica.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { VolumeMove } from "../../../model/volume/move.ts";
 import type { Failover, Standby } from "../../../model/volume/standby.ts";
 import { type DataSwitch, findSwitch } from "../../../model/volume/switch.ts";

@@ -1,6 +1,6 @@
 import { omit } from "../../../base/collections.ts";
-import type { TaskId } from "../../../base/id.ts";
 import type { TaskRun } from "../../../model/run/run.ts";
+import type { TaskId } from "../../../model/shared/id.ts";
 import type { TaskOrigin } from "../../../model/task/origin.ts";
 import { replicaRole, type TaskRole } from "../../../model/task/role.ts";
 import { type BlockedReason, isAssigned, type Task, type TaskStatus } from "../../../model/task/task.ts";

@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../../base/id.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
+import type { NodeId, ServiceId } from "../../../model/shared/id.ts";
 import { createOldCopy, type ExistingState, type Replacement } from "../../../model/volume/copy-state.ts";
 import type { RowMigration } from "./migration.ts";
 

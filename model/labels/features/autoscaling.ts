@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
-import { invalid } from "../../../base/error.ts";
 import { type ConfiguredService, getMode, type Service } from "../../service/service.ts";
 import type { ServiceSpec } from "../../service/spec.ts";
+import { invalid } from "../../shared/error.ts";
 import { getLabel, listLabelsOf } from "../table/read.ts";
 
 /** Service label that sets the autoscaler's replica range, such as `2..10`. */

@@ -1,11 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
-import { invalid } from "../../../base/error.ts";
 import type { BackupMode } from "../../backup/api.ts";
 import { type DumpPreset, dumpPresets } from "../../backup/dump-presets.ts";
 import type { Retention } from "../../backup/retention.ts";
 import type { Labels } from "../../cluster/meta.ts";
 import { getMode, type SharedSpec } from "../../service/service.ts";
 import type { ServiceSpec } from "../../service/spec.ts";
+import { invalid } from "../../shared/error.ts";
 import { isHostPath, listSpecMounts, normalizePath } from "../../volume/data-mount.ts";
 import { stackLabel } from "../affinity.ts";
 import { probeLabels } from "../checks.ts";

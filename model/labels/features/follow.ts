@@ -1,7 +1,7 @@
-import { invalid } from "../../../base/error.ts";
 import type { Labels } from "../../cluster/meta.ts";
 import { parseRegistryReference } from "../../registry/reference.ts";
 import type { ServiceSpec } from "../../service/spec.ts";
+import { invalid } from "../../shared/error.ts";
 import { parseSchedule } from "../schedule.ts";
 import { getLabel } from "../table/read.ts";
 

@@ -1,6 +1,6 @@
-import { invalid } from "../../../base/error.ts";
 import type { Labels } from "../../cluster/meta.ts";
 import type { ServiceSpec } from "../../service/spec.ts";
+import { invalid } from "../../shared/error.ts";
 import { getLabel } from "../table/read.ts";
 import { serviceLabels } from "../table/service.ts";
 import { volumeAffinityLabel } from "../volume-affinity.ts";

@@ -1,5 +1,5 @@
-import { invalid, SkeinError } from "../../../base/error.ts";
 import type { Labels } from "../../cluster/meta.ts";
+import { invalid, SkeinError } from "../../shared/error.ts";
 import { nodeLabels, swarmLabels } from "./cluster.ts";
 import { containerLabels } from "./container.ts";
 import { serviceLabels } from "./service.ts";

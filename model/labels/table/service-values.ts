@@ -1,6 +1,6 @@
 import { isIpv4Block, isIpv6Block } from "../../../base/ip/address.ts";
-import { limits } from "../../../base/limit.ts";
 import { parseJsonList, parseShellWords } from "../../../base/text/shell-words.ts";
+import { limits } from "../../shared/limit.ts";
 import { listOf, matching, type ValueType } from "./value-types.ts";
 
 /* The value types that only service labels use. */

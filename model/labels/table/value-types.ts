@@ -1,5 +1,5 @@
 import { parseDurationMs } from "../../../base/duration.ts";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../shared/limit.ts";
 
 /** The syntax and the range of a label's values. */
 export interface ValueType<Value> {

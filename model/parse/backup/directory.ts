@@ -1,4 +1,3 @@
-import { SkeinError } from "../../../base/error.ts";
 import { toPrintable } from "../../../base/printable.ts";
 import {
   type DirectoryInfo,
@@ -6,6 +5,7 @@ import {
   type RepositoryFile,
   repositoryFilePattern,
 } from "../../backup/directory.ts";
+import { SkeinError } from "../../shared/error.ts";
 import { boundedString, count, type Field, flag, list, objectSchema, readDocument } from "../schema.ts";
 
 /* Parses what nodes report about a directory target. */

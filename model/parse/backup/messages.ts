@@ -1,4 +1,3 @@
-import { badRequest } from "../../../base/error.ts";
 import { toPrintable } from "../../../base/printable.ts";
 import type { RunRequest, TargetRequest } from "../../backup/api.ts";
 import type { TargetSettings } from "../../backup/command.ts";
@@ -12,6 +11,7 @@ import {
 } from "../../backup/target.ts";
 import { defaultSchedule, isSafeRepositoryName } from "../../labels/features/backups.ts";
 import { validateCron } from "../../labels/schedule.ts";
+import { badRequest } from "../../shared/error.ts";
 import { outsideDataList } from "../outside-data.ts";
 import {
   boundedString,

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { assertPresent } from "../../../base/assert.ts";
 import type { Clock } from "../../../base/clock.ts";
-import { badRequest, getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import type { Api } from "../../../manager/api/api.ts";
 import { type ApiLog, type ApiResponse, empty, json } from "../../../manager/api/call.ts";
 import { pageNotFound } from "../../../manager/api/http/error-response.ts";
@@ -21,6 +21,7 @@ import {
 } from "../../../model/cluster/oidc.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { parseLoginRequest } from "../../../model/parse/oidc-request.ts";
+import { badRequest, SkeinError } from "../../../model/shared/error.ts";
 import { getClientAddress } from "../authenticator.ts";
 import { rejectBrowserRequests } from "../browser-guard.ts";
 import { callLeader } from "../call-leader.ts";

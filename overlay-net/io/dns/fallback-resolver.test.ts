@@ -1,6 +1,6 @@
 import { tmpdir } from "node:os";
 import { afterEach, expect, test, vi } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { startFallbackResolver } from "./fallback-resolver.ts";

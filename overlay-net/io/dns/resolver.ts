@@ -3,7 +3,7 @@ import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { createServer, type Server, type Socket as Stream } from "node:net";
 import { abortable } from "../../../base/io/abortable.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import {
   type DnsAnswer,
   encodeFormatError,

@@ -5,7 +5,7 @@ import { toDataView } from "../../../base/bytes.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { type DnsAnswer, encodeFormatError, encodeResponse } from "../../dns/answer.ts";
 import { FrameReader, frameMessage } from "../../dns/frames.ts";
 import { type DnsQuery, parseQuery } from "../../dns/message.ts";

@@ -1,5 +1,5 @@
-import { asId } from "../../../base/id.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { type DnsAnswer, resolveClusterName } from "../../dns/answer.ts";
 import type { DnsQuery } from "../../dns/message.ts";
 import type { Zone } from "../../dns/zone.ts";

@@ -1,6 +1,6 @@
 import type { Socket as Stream } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { FrameReader, frameMessage } from "../../dns/frames.ts";
 
 /** The idle timeout for TCP clients. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { DesiredDataPlane, DesiredNetwork } from "../../desired-state.ts";
 import { findOversizedNetworks } from "./doctor.ts";
 

@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
-import { stripPrefixLength } from "../../../base/ip/ipv4.ts";
 import type { Destination } from "../../../model/network/doctor.ts";
+import { stripPrefixLength } from "../../../model/shared/ipv4.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 import { getNodeGateway, getNodeSubnet } from "../../ipam/node-index.ts";
 import { planGatewayEndpoint } from "../../links/endpoint.ts";

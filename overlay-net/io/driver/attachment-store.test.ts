@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFile
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 import { AttachmentStore, type NetworkRecord } from "./attachment-store.ts";
 

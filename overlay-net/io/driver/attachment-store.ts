@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { getErrorMessage } from "../../../base/error.ts";
-import type { NetworkId } from "../../../base/id.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import { withoutEncryptionSecret } from "../../../model/network/encryption.ts";
 import { isDiskFullError } from "../../../model/node/full-disk.ts";
+import type { NetworkId } from "../../../model/shared/id.ts";
 import type { Assignments, SelfItem } from "../../../model/task/assignment.ts";
 import { migrateNetworkRecord } from "./migration.ts";
 

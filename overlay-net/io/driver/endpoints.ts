@@ -1,4 +1,4 @@
-import { SkeinError } from "../../../base/error.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Assignments, SelfItem } from "../../../model/task/assignment.ts";
 import { findEngineNetwork } from "../../container-networking.ts";
 import { getNodeGateway } from "../../ipam/node-index.ts";

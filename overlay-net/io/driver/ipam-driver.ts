@@ -1,8 +1,8 @@
-import { badRequest } from "../../../base/error.ts";
 import { getFamily } from "../../../base/ip/address.ts";
-import { parseInterface } from "../../../base/ip/ipv4.ts";
-import { parseInterface6 } from "../../../base/ip/ipv6.ts";
 import { asString } from "../../../base/json.ts";
+import { badRequest } from "../../../model/shared/error.ts";
+import { parseInterface } from "../../../model/shared/ipv4.ts";
+import { parseInterface6 } from "../../../model/shared/ipv6.ts";
 import type { PluginMethod } from "./plugin-server.ts";
 
 const addressSpace = "skein";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../../../model/task/assignment.ts";
 import { findEngineNetwork } from "../../container-networking.ts";
 import { AttachmentStore } from "./attachment-store.ts";

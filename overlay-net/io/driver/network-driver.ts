@@ -1,6 +1,10 @@
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import { getFamily, isIpv4 } from "../../../base/ip/address.ts";
+import { connectedOption, defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
+import type { Pool } from "../../../model/network/addressing.ts";
+import type { EngineNetwork } from "../../../model/network/container-networking.ts";
+import { requestsEncryption } from "../../../model/network/encryption.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import {
   contains,
   deriveMac,
@@ -8,11 +12,7 @@ import {
   parseAddress,
   parseInterface,
   stripPrefixLength,
-} from "../../../base/ip/ipv4.ts";
-import { connectedOption, defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
-import type { Pool } from "../../../model/network/addressing.ts";
-import type { EngineNetwork } from "../../../model/network/container-networking.ts";
-import { requestsEncryption } from "../../../model/network/encryption.ts";
+} from "../../../model/shared/ipv4.ts";
 import { endpointOption, mtuOption, networkOption } from "../../container-networking.ts";
 import { formatGatewayCidr } from "../../ipam/subnet.ts";
 import { linkNames } from "../../links/names.ts";

@@ -2,8 +2,9 @@ import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { type IncomingMessage, request, Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { retryableDriverError } from "../../../base/docker/error.ts";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { removeStaleSocket } from "../../../base/io/stale-socket.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { contentType, encodePluginResponse, parsePluginCall } from "../../plugin-call.ts";
 
 /**
@@ -27,7 +28,7 @@ export interface PluginServerOptions {
 export async function listenAsPlugin({ directory, name, methods, log }: PluginServerOptions): Promise<Server> {
   mkdirSync(directory, { recursive: true });
   const path = `${directory}/${name}.sock`;
-  await removeStaleSocket(path);
+  await removeStaleSocket(path, (reason) => new SkeinError("UNAVAILABLE", { reason }));
   const server = new PluginServer(path, async (method, body) => {
     try {
       return { status: 200, body: JSON.stringify((await dispatch(methods, method, await body)) ?? {}) };

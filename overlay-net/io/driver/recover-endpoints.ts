@@ -1,4 +1,4 @@
-import { stripPrefixLength } from "../../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../../model/shared/ipv4.ts";
 import { linkNames } from "../../links/names.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
 import { inspectEngineContainer, listEngineNetworks } from "./engine-networks.ts";

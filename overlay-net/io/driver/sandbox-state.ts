@@ -1,5 +1,5 @@
-import { stripPrefixLength } from "../../../base/ip/ipv4.ts";
 import type { SandboxState } from "../../../model/network/container-networking.ts";
+import { stripPrefixLength } from "../../../model/shared/ipv4.ts";
 import { isNamespace } from "../host/namespace.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 

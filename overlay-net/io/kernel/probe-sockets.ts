@@ -1,6 +1,6 @@
 import { concatBytes } from "../../../base/bytes.ts";
 import { getFamily, type IpFamily } from "../../../base/ip/address.ts";
-import { parseAddress } from "../../../base/ip/ipv4.ts";
+import { parseAddress } from "../../../model/shared/ipv4.ts";
 import { tcpFlags, tcpProtocol } from "../../mesh/packet.ts";
 import { encodeAddress, kernelFamily } from "../../netlink/address.ts";
 import { encodeString, encodeUint16BigEndian, encodeUint32 } from "../../netlink/wire.ts";

@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
-import type { NetworkId } from "../../../base/id.ts";
 import { getFamily, type IpFamily } from "../../../base/ip/address.ts";
+import type { NetworkId } from "../../../model/shared/id.ts";
 import { getBothFamilies } from "../../mesh/backends.ts";
 import type { ConnectionAction, FailoverPlan } from "../../mesh/failover.ts";
 import { encodeTcpPacket, type TcpHeader, tcpFlags } from "../../mesh/packet.ts";

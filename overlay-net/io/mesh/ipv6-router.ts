@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { formatAddress6 } from "../../../base/ip/ipv6.ts";
+import { formatAddress6 } from "../../../model/shared/ipv6.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
 import {

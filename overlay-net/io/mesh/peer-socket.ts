@@ -1,4 +1,4 @@
-import { parseSubnet } from "../../../base/ip/ipv4.ts";
+import { parseSubnet } from "../../../model/shared/ipv4.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 import { getMeshMac, linkNames } from "../../links/names.ts";
 import { getProbeAddress } from "../../mesh/liveness.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
 import { MeshReachabilityMonitor } from "./reachability.ts";
 

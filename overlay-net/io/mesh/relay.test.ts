@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { RelayedPort } from "../../mesh/relayed-ports.ts";
 import { kernelHasIpv6 } from "../host/ipv6-forwarding.ts";
 import { listHostAddresses6 } from "./ipv6-router.ts";

@@ -5,7 +5,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { crc32 } from "node:zlib";
 import { assertPresent } from "../../../base/assert.ts";
 import { awaitAll } from "../../../base/io/parallel.ts";
-import { parseAddress } from "../../../base/ip/ipv4.ts";
+import { parseAddress } from "../../../model/shared/ipv4.ts";
 import type { RelayedPort } from "../../mesh/relayed-ports.ts";
 import { pickBackend } from "../../nft/rendezvous-hash.ts";
 

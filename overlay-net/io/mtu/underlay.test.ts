@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { Underlay } from "./underlay.ts";
 
 test("logs an error instead of crashing when a measurement cannot list the interfaces", async () => {

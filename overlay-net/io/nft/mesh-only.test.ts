@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { PortItem, SelfItem } from "../../../model/task/assignment.ts";
 import { hasNetworkNamespaces } from "../../../test/runner/host.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";

@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
-import { asId, type NetworkId } from "../../../base/id.ts";
 import { runInParallel } from "../../../base/io/parallel.ts";
+import { asId, type NetworkId } from "../../../model/shared/id.ts";
 import { listNamespaces } from "../host/namespace.ts";
 import { Overlay, type OverlayContext } from "./overlay.ts";
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { prepareOlderNftables } from "../../../deploy/setup/older-nftables.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { getReturnMac } from "../../links/names.ts";
 import { Namespace } from "../test/namespace.ts";
 import { NamespaceCluster, type NodeIndex, virtualIp } from "../test/namespace-cluster.ts";

@@ -1,4 +1,4 @@
-import { deriveMac } from "../../../base/ip/ipv4.ts";
+import { deriveMac } from "../../../model/shared/ipv4.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { linkNames } from "../../links/names.ts";
 import { minContainersForRouting, planContainerRoutes } from "../../links/subnet-routes.ts";

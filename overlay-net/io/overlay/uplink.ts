@@ -1,5 +1,5 @@
 import type { IpFamily } from "../../../base/ip/address.ts";
-import { stripPrefixLength } from "../../../base/ip/ipv4.ts";
+import { stripPrefixLength } from "../../../model/shared/ipv4.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 import { isIpv6MeshAddress } from "../../ipam/dual-stack.ts";
 import { linkNames } from "../../links/names.ts";

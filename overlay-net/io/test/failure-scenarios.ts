@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { asId } from "../../../base/id.ts";
 import { until } from "../../../deploy/tools/until.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { AssignmentItem } from "../../../model/task/assignment.ts";
 import type { Namespace } from "./namespace.ts";
 import { type NamespaceCluster, virtualIp } from "./namespace-cluster.ts";

@@ -1,5 +1,4 @@
 import { fileURLToPath } from "node:url";
-import { asId } from "../../../base/id.ts";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { getPriorityPrefix } from "../../../deploy/lab/daemons.ts";
 import { type Lab, startEngines } from "../../../deploy/lab/lab.ts";
@@ -7,6 +6,7 @@ import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import type { EngineNetwork } from "../../../model/network/container-networking.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import {
   type AssignmentItem,
   type Assignments,

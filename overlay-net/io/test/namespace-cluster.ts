@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
-import { asId } from "../../../base/id.ts";
 import type { DoctorStep, ProbeResult } from "../../../model/network/doctor.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { AssignmentItem, PeerItem } from "../../../model/task/assignment.ts";
 import { Agent } from "./agent-process.ts";
 import { EngineClient } from "./engine-client.ts";

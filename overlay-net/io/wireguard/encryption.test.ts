@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, expect, test, vi } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { WireguardDevice } from "./device.ts";

@@ -1,4 +1,3 @@
-import { asId, type Id } from "../../../base/id.ts";
 import { Store } from "../../../manager/io/store.ts";
 import { encodeEntry } from "../../../manager/store/codec.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
@@ -8,6 +7,7 @@ import type { Node } from "../../../model/node/node.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
+import { asId, type Id } from "../../../model/shared/id.ts";
 import { replicaRole } from "../../../model/task/role.ts";
 import type { Task } from "../../../model/task/task.ts";
 

@@ -1,12 +1,12 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import type { Input } from "../../../manager/io/leader/planning-cycle.ts";
 import type { Store } from "../../../manager/io/store.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../model/service/service.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isDesiredAlive, isTerminal, type Task, type TaskState } from "../../../model/task/task.ts";
 import { type ClusterLayout, createStore, nodeName } from "./cluster.ts";
 import { Leader, type Measurement } from "./leader.ts";

@@ -1,4 +1,3 @@
-import { type Id, idFromBytes } from "../../../base/id.ts";
 import { complete } from "../../../base/pausable.ts";
 import type { Context } from "../../../manager/control/context.ts";
 import { managerFeatures } from "../../../manager/control/test/features.ts";
@@ -7,6 +6,7 @@ import { type Input, runPlanningCycle } from "../../../manager/io/leader/plannin
 import type { Store } from "../../../manager/io/store.ts";
 import { createDraft, type Draft } from "../../../manager/store/draft.ts";
 import { apply } from "../../../manager/store/state.ts";
+import { type Id, idFromBytes } from "../../../model/shared/id.ts";
 import { start } from "./cluster.ts";
 
 export interface Measurement {

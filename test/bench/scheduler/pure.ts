@@ -1,4 +1,4 @@
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { Fleet } from "../../../scheduler/fleet.ts";
 import { place } from "../../../scheduler/place.ts";
 import { ServiceLoad } from "../../../scheduler/service-load.ts";

@@ -1,10 +1,10 @@
 import { EventEmitter } from "node:events";
-import type { NodeId } from "../../../base/id.ts";
 import { Assigner } from "../../../manager/assign/assigner.ts";
 import { managerFeatures } from "../../../manager/control/test/features.ts";
 import type { SessionCall } from "../../../manager/io/dispatcher/session.ts";
 import { Sessions } from "../../../manager/io/dispatcher/sessions.ts";
 import type { Store } from "../../../manager/io/store.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 
 /** Opens a session for every node. The simulated workers do nothing except count the messages that they receive. */
 export class Workers {

@@ -1,5 +1,5 @@
-import { limits } from "../../../base/limit.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { Leader } from "./leader.ts";
 
 export interface RequestKind {

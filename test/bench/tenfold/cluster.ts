@@ -1,5 +1,4 @@
 import { assert, assertPresent } from "../../../base/assert.ts";
-import { asId, type NodeId, type TaskId } from "../../../base/id.ts";
 import { advanceBackups } from "../../../manager/features/backups/control/advance.ts";
 import { createStackController } from "../../../manager/features/stacks/io/stack-controller.ts";
 import { StackClient, type StackFile } from "../../../manager/features/stacks/test/client.ts";
@@ -10,6 +9,7 @@ import { createDraft } from "../../../manager/store/draft.ts";
 import { getTemplateNode, getVolumeNames } from "../../../manager/volume/copies.ts";
 import type { BackupJobItem } from "../../../model/backup/job.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
+import { asId, type NodeId, type TaskId } from "../../../model/shared/id.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { SimulatedNode, SimulatedTarget } from "../../model/storage/simulated-node.ts";
 

@@ -1,6 +1,5 @@
 import { assert, assertPresent } from "../../../base/assert.ts";
 import { omit } from "../../../base/collections.ts";
-import { asId } from "../../../base/id.ts";
 import { dayMs, targetSettings } from "../../../manager/features/backups/control/test/simulation.ts";
 import { nodeStatus } from "../../../manager/plan/scenario/leader.ts";
 import { findProblems } from "../../../manager/problems/problem.ts";
@@ -11,6 +10,7 @@ import type { State } from "../../../manager/store/state.ts";
 import { LossError } from "../../../model/cluster/loss.ts";
 import { encryptionLabels } from "../../../model/network/encryption.ts";
 import { composeProjectsQuery } from "../../../model/parse/node-queries.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { ComposeProject } from "../../../model/stack/compose-takeover.ts";
 import { isRunning } from "../../../model/task/task.ts";
 import { v1 } from "../../../proto/rpc.ts";

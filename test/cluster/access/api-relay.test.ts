@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import tls, { type TLSSocket } from "node:tls";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
 import { maxApiRelays } from "../../../manager/io/rpc/api-relay.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { type ApiRelayTarget, openApiRelay } from "../../../node/api/relay-client.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { joinSwarm, startSwarm } from "../harness/rotation.ts";

@@ -1,12 +1,12 @@
 import { expect, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { SkeinError } from "../../../base/error.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { createClusterRoutes, loadCommandRoutes } from "../../../manager/api/api.ts";
 import { type Call, readBody } from "../../../manager/api/call.ts";
 import { createMatcher } from "../../../manager/api/http/match-route.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { Manager } from "../../../manager/io/manager.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 

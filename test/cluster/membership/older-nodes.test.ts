@@ -1,6 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
 import { execute } from "../../../manager/control/control.ts";
 import type { ManagerFeature } from "../../../manager/features/feature.ts";
 import { managerFeature } from "../../../manager/features/upgrades/manager.ts";
@@ -14,6 +13,7 @@ import { type Node, versionLabel } from "../../../model/node/node.ts";
 import { findUnsupportedWork } from "../../../model/node/version.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { loadFixture } from "../../releases/fixture.ts";
 
 /* All nodes of the fixture run the previous version. */

@@ -1,8 +1,6 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { asId } from "../../../base/id.ts";
-import { sendChannelHeader } from "../../../base/io/channel-stream.ts";
 import { createEngine } from "../../../manager/api/engine/engine.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { generateKey } from "../../../manager/ca/io/key.ts";
@@ -12,8 +10,10 @@ import { connectChannelSocket } from "../../../manager/io/rpc/channel-socket.ts"
 import { createManagerCredentials } from "../../../manager/io/rpc/trust.ts";
 import { portForwardChannel } from "../../../model/network/port-forward.ts";
 import { engineChannel } from "../../../model/node/channel.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { isBackend } from "../../../model/task/backends.ts";
 import { MemoryCredentials } from "../../../node/autolock/memory-credentials.ts";
+import { sendChannelHeader } from "../../../proto/channel-stream.ts";
 import { authority } from "../../../proto/rpc.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";

@@ -5,13 +5,13 @@ import { buffer, text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import { SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
-import { sendChannelHeader } from "../../../base/io/channel-stream.ts";
 import { managerFeatures } from "../../../manager/control/test/features.ts";
 import { connectChannelSocket } from "../../../manager/io/rpc/channel-socket.ts";
 import { engineChannel } from "../../../model/node/channel.ts";
 import { getChannelQuery } from "../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { sendChannelHeader } from "../../../proto/channel-stream.ts";
 import { type ChannelHandlers, Channels } from "../../../worker/io/session/channels.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { getStatePaths } from "../../../node/state/identity.ts";
 import type { TestCluster } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";

@@ -1,6 +1,6 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 
 /**

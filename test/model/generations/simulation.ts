@@ -1,8 +1,8 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
 import { GenerationGuard } from "../../../manager/io/membership/generation-guard.ts";
 import { joinCommand, TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { Change } from "../../../model/cluster/view.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import type { Random } from "../../../raft/test/random.ts";
 import { assertInvariant } from "../invariant.ts";
 import { getRows, Leader } from "../leader.ts";

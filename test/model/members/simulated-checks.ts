@@ -1,4 +1,4 @@
-import type { TaskId } from "../../../base/id.ts";
+import type { TaskId } from "../../../model/shared/id.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { CheckResults } from "../../../model/task/checks.ts";
 import type { Random } from "../../../raft/test/random.ts";

@@ -1,10 +1,10 @@
-import { SkeinError } from "../../../base/error.ts";
 import { StackClient } from "../../../manager/features/stacks/test/client.ts";
 import type { State } from "../../../manager/store/state.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { StackDeployRequest } from "../../../model/stack/api.ts";
 import { assertInvariant } from "../invariant.ts";
 import { ClusterSimulation, type SimulationOptions } from "../simulation.ts";

@@ -1,10 +1,10 @@
-import { SkeinError } from "../../../base/error.ts";
 import { deployer, StackClient, type StackFile } from "../../../manager/features/stacks/test/client.ts";
 import type { State } from "../../../manager/store/state.ts";
 import type { Change } from "../../../model/cluster/view.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getRequestedService, isReplica, listActiveSpecs } from "../../../model/release/hold.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { StackActionKind } from "../../../model/stack/action.ts";
 import type { StackDeployResponse } from "../../../model/stack/api.ts";
 import { findUnfinishedRevision, getPlanId, type StackRevision } from "../../../model/stack/stack.ts";

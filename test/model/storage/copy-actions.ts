@@ -1,7 +1,7 @@
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import { findMove } from "../../../model/volume/switch.ts";
 import type { DataInvariant } from "./data-invariant.ts";
 import type { SimulatedNode } from "./simulated-node.ts";

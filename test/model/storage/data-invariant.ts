@@ -1,4 +1,4 @@
-import type { NodeId } from "../../../base/id.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { SimulatedNode } from "./simulated-node.ts";
 import { getStack } from "./users.ts";

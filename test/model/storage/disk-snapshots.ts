@@ -1,5 +1,5 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isBehindCopy } from "../../../model/volume/copy-state.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { DataInvariant } from "./data-invariant.ts";

@@ -1,4 +1,3 @@
-import type { NodeId } from "../../../base/id.ts";
 import type { AppliedChange, State } from "../../../manager/store/state.ts";
 import { isRestoreOrRecovery, isUnfinished } from "../../../model/backup/run.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
@@ -6,6 +5,7 @@ import { getServingService, isHeld, isReplica } from "../../../model/release/hol
 import type { Service } from "../../../model/service/service.ts";
 import { findSlotLock } from "../../../model/service/slot-lock.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { isLive, isRunning } from "../../../model/task/task.ts";
 import { getReservation } from "../../../model/volume/copy-state.ts";
 import type { VolumeMove } from "../../../model/volume/move.ts";

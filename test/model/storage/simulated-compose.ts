@@ -1,4 +1,4 @@
-import { SkeinError } from "../../../base/error.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { ComposeProject, TakeoverOperation } from "../../../model/stack/compose-takeover.ts";
 import { assertInvariant } from "../invariant.ts";
 import type { DataInvariant } from "./data-invariant.ts";

@@ -1,6 +1,4 @@
 import { Duplex } from "node:stream";
-import { SkeinError } from "../../../base/error.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
 import { createBackupController } from "../../../manager/features/backups/io/backup-controller.ts";
 import { createMoveController } from "../../../manager/features/moves/io/move-controller.ts";
 import { createPreviewController } from "../../../manager/features/previews/io/preview-controller.ts";
@@ -17,6 +15,8 @@ import {
   standbyCopyQuery,
   standbyStorageQuery,
 } from "../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import { standbyOperationChannel } from "../../../model/volume/standby-protocol.ts";
 import { listMoves } from "../../../model/volume/switch.ts";
 import type { Random } from "../../../raft/test/random.ts";

@@ -1,7 +1,7 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { type ExistingVolumes, getKeptVolumeName, type MoveOperation } from "../../../model/volume/move-protocol.ts";
 import { createUnreachableError } from "./simulated-leader.ts";
 import type { SimulatedNode } from "./simulated-node.ts";

@@ -1,10 +1,10 @@
 import { assertPresent } from "../../../base/assert.ts";
-import { precondition } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import type { AppliedChange } from "../../../manager/store/state.ts";
 import type { VolumeInventory } from "../../../model/cluster/volume.ts";
 import type { Service } from "../../../model/service/service.ts";
+import { precondition } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { getKeptVolumeName } from "../../../model/volume/move-protocol.ts";
 import type { RefreshCount } from "../../../model/volume/refresh-count.ts";
 import type { StandbyOperation, StorageReport } from "../../../model/volume/standby-protocol.ts";

@@ -1,6 +1,5 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { omit } from "../../../base/collections.ts";
-import { asId, type NodeId, type ServiceId, type TaskId } from "../../../base/id.ts";
 import type { TestLeader } from "../../../manager/plan/scenario/leader.ts";
 import { networkSpec } from "../../../manager/plan/scenario/spec.ts";
 import type { AppliedChange } from "../../../manager/store/state.ts";
@@ -32,6 +31,7 @@ import {
 import { type RemovalRequest, volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import { listActiveSpecs } from "../../../model/release/hold.ts";
 import { isRunSpec } from "../../../model/run/run.ts";
+import { asId, type NodeId, type ServiceId, type TaskId } from "../../../model/shared/id.ts";
 import type { TakeoverOperation } from "../../../model/stack/compose-takeover.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isLive, type Task, type TaskState } from "../../../model/task/task.ts";

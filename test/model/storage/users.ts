@@ -1,5 +1,3 @@
-import { SkeinError } from "../../../base/error.ts";
-import { asId } from "../../../base/id.ts";
 import { pinStoredImage } from "../../../manager/api/image/pin.ts";
 import { VisibleView } from "../../../manager/authz/rbac/visible-view.ts";
 import { findRestoreNode } from "../../../manager/features/backups/restore-plan.ts";
@@ -17,6 +15,8 @@ import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { getRequestedService, getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { listStandbyCopies } from "../../../model/volume/standby.ts";
 import { findMove } from "../../../model/volume/switch.ts";
 import type { SimulatedTarget } from "./simulated-node.ts";

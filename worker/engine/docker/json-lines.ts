@@ -1,6 +1,6 @@
 import { EngineError } from "../../../base/docker/error.ts";
 import { toUnavailableError } from "../../../base/io/docker-client.ts";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 
 /**
  * Parses a stream of JSON lines, and yields each value when its line is complete. Throws an EngineError of kind "away"

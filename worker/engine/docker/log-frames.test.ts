@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { LogLine } from "../engine.ts";
 import { LogLineDecoder } from "./log-frames.ts";
 

@@ -1,7 +1,7 @@
 import { concatBytes } from "../../../base/bytes.ts";
 import { EngineError } from "../../../base/docker/error.ts";
 import { LogFrameDecoder } from "../../../base/docker/log-frames.ts";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { LogLine } from "../engine.ts";
 
 const textDecoder = new TextDecoder();

@@ -1,7 +1,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { precondition } from "../../../base/error.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { getDataDirectory, inspectContent, type VolumeLocation } from "./directory.ts";
 import { findMountPoint, findUnmountedParent } from "./mount-point.ts";
 

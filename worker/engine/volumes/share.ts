@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { precondition } from "../../../base/error.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { type HostPathKind, inspectHostPath } from "./host-path.ts";
 import type { TrackedEntry } from "./tracked-data.ts";
 

@@ -1,8 +1,9 @@
 import { basename, posix } from "node:path";
 import type { Writable } from "node:stream";
-import { getErrorMessage, precondition } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import type { ExportRequest } from "../../../model/backup/export.ts";
 import { dumpFileName } from "../../../model/backup/job.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import type { Repository } from "./restic/repository.ts";
 
 /** Serves `skein backup export`. */

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import type { KeyedQueue } from "../../../base/io/keyed-queue.ts";
@@ -27,6 +27,7 @@ import {
   backupStateQuery,
   backupUnlockQuery,
 } from "../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Log } from "../../io/log.ts";
 import type { ChannelHandlers } from "../../io/session/channels.ts";
 import { createCloseSignal } from "../../io/session/operation-channel.ts";

@@ -1,10 +1,10 @@
 import { nanosPerMs } from "../../../base/clock.ts";
-import { asId, type TaskId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { StagedVolume } from "../../../model/backup/job.ts";
 import { ipcLabel, pidLabel } from "../../../model/labels/container.ts";
 import { secretEnvLabel } from "../../../model/service/secret-env.ts";
 import type { Mount } from "../../../model/service/spec.ts";
+import { asId, type TaskId } from "../../../model/shared/id.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { isHostPath, normalizePath } from "../../../model/volume/data-mount.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";

@@ -1,9 +1,9 @@
 import * as grpc from "@grpc/grpc-js";
-import { SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { type CacheRequest, type CacheResponse, imageCacheTimeouts } from "../../../model/registry/cache.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { fromServiceError, getRedirect, isServiceError } from "../../../proto/grpc-error.ts";
 import { dispatcher } from "../../../proto/rpc.ts";
 

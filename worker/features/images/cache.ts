@@ -1,6 +1,5 @@
 import { isEngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage } from "../../../base/error.ts";
-import type { TaskId } from "../../../base/id.ts";
 import { hasHttpsProxyConfigured, RegistryClient } from "../../../base/io/registry-client.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { getEngineImageName } from "../../../model/image/engine-name.ts";
@@ -13,6 +12,7 @@ import {
 } from "../../../model/registry/cache.ts";
 import { parseRegistryReference } from "../../../model/registry/reference.ts";
 import { listRegistryOrigins } from "../../../model/registry/settings.ts";
+import type { TaskId } from "../../../model/shared/id.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine, PullRequest } from "../../engine/engine.ts";
 import type { CacheOutcome, PullStatus } from "../../io/images/manager.ts";

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { asId } from "../../../base/id.ts";
 import type { ProxyState } from "../../../ingress/proxy-state.ts";
 import type { ProxyHealth } from "../../../model/http/node-status.ts";
 import type { RoutesItem } from "../../../model/http/proxy-items.ts";
 import { parseRoutes } from "../../../model/http/route.ts";
 import { accessLogQuery, proxyDrainQuery, proxyStatusQuery } from "../../../model/parse/node-queries.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../../../model/task/assignment.ts";
 import { drainTimeoutMs } from "../../../model/task/drain.ts";
 import { ProxyController, type ProxyDriver } from "./controller.ts";

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
 import { getErrorMessage } from "../../../base/error.ts";
-import type { TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
@@ -28,6 +27,7 @@ import {
   proxyUpdateQuery,
   taskTrafficQuery,
 } from "../../../model/parse/node-queries.ts";
+import type { TaskId } from "../../../model/shared/id.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import { drainTimeoutMs, type ProxyDrainRequest } from "../../../model/task/drain.ts";
 import type { Log } from "../../io/log.ts";

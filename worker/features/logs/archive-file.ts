@@ -2,8 +2,8 @@ import { createReadStream } from "node:fs";
 import { pipeline, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { constants, createGunzip, createGzip, gunzipSync } from "node:zlib";
-import type { NodeId } from "../../../base/id.ts";
 import { type ArchivedLog, logArchiveLimits } from "../../../model/logs/archive.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { LogLineDecoder } from "../../engine/docker/log-frames.ts";
 import type { LogLine } from "../../engine/engine.ts";
 

@@ -2,7 +2,6 @@ import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Instant, MonotonicTime } from "../../../base/clock.ts";
 import { getErrorMessage, hasErrorCode } from "../../../base/error.ts";
-import type { NodeId, TaskId } from "../../../base/id.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import {
@@ -11,6 +10,7 @@ import {
   logArchiveLimits,
   matchesArchiveFilter,
 } from "../../../model/logs/archive.ts";
+import type { NodeId, TaskId } from "../../../model/shared/id.ts";
 import { parseSince, parseTimestampNanos } from "../../../model/shared/log-position.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { Semaphore } from "../../io/executor/semaphore.ts";

@@ -1,11 +1,11 @@
 import { rm } from "node:fs/promises";
 import { getErrorMessage } from "../../../base/error.ts";
-import { asId, type NodeId } from "../../../base/id.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getDefault } from "../../../model/labels/table/read.ts";
 import { matchesArchiveFilter } from "../../../model/logs/archive.ts";
 import type { DaemonLogReply, DaemonLogRequest } from "../../../model/logs/daemon-log.ts";
 import { daemonLogQuery, healthOutputQuery, logArchiveQuery } from "../../../model/parse/node-queries.ts";
+import { asId, type NodeId } from "../../../model/shared/id.ts";
 import type { SelfItem } from "../../../model/task/assignment.ts";
 import type { TaskRecord } from "../../io/executor/task-record.ts";
 import type { FeatureHost, WorkerFeature } from "../../io/feature.ts";

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { precondition } from "../../../base/error.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { writeArchive } from "../../io/volumes/archive.ts";
 import { requireLocalVolume } from "../../io/volumes/local-directory.ts";

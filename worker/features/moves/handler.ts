@@ -1,9 +1,9 @@
-import { SkeinError } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import { moveProgressQuery } from "../../../model/parse/node-queries.ts";
 import { volumeRemovalQuery } from "../../../model/parse/volume-removal.ts";
 import { volumeRevertQuery } from "../../../model/parse/volume-revert.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { type ImportRequest, importChannel } from "../../../model/volume/import-protocol.ts";
 import {
   type DataRequest,

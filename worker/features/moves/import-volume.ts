@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { dirname } from "node:path";
 import type { Duplex } from "node:stream";
-import { precondition } from "../../../base/error.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { isWithin } from "../../../model/volume/data-mount.ts";
 import type { ImportRequest, ImportResult } from "../../../model/volume/import-protocol.ts";
 import { getKeptVolumeName, stagingLabel } from "../../../model/volume/move-protocol.ts";

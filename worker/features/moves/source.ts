@@ -1,4 +1,4 @@
-import { precondition } from "../../../base/error.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import {
   type DataRequest,
   initialMoveProgress,

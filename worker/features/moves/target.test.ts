@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";

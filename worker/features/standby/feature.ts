@@ -1,6 +1,7 @@
 import { join } from "node:path";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { refreshCountsQuery, standbyCopyQuery, standbyStorageQuery } from "../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import {
   type StandbyDataRequest,
   type StandbyExportRequest,

@@ -1,7 +1,7 @@
 import type { Duplex } from "node:stream";
-import { precondition, SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
+import { precondition, SkeinError } from "../../../model/shared/error.ts";
 import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import type {
   StandbyDataRequest,

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { getErrorMessage, precondition } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import {
   type CaptureReport,

@@ -1,5 +1,5 @@
 import { statfs } from "node:fs/promises";
-import { precondition } from "../../../base/error.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { getStorageName } from "../../../model/shared/standby-storage.ts";
 import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../engine/engine.ts";

@@ -1,13 +1,13 @@
 import type { Clock } from "../../../base/clock.ts";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
-import { precondition, SkeinError } from "../../../base/error.ts";
-import type { NodeId, TaskId } from "../../../base/id.ts";
 import { specImageLabel } from "../../../model/image/engine-name.ts";
 import { defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
 import type { ContainerNetworking, EngineAttachment } from "../../../model/network/container-networking.ts";
 import { describeUsedPort } from "../../../model/network/host-ports.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { findIgnoredFields } from "../../../model/service/unsupported-limits.ts";
+import { precondition, SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId, TaskId } from "../../../model/shared/id.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerStatus } from "../../container.ts";
 import type { DataPlane } from "../../data-plane.ts";

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import { realRandom } from "../../../base/io/real.ts";
-import { limits, times } from "../../../base/limit.ts";
+import { limits, times } from "../../../model/shared/limit.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { unkillableError } from "../../step.ts";
 import { sampleTask } from "../../test/sample.ts";

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import { json } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { AssignmentItem } from "../../../model/task/assignment.ts";
 import { hasMountNamespaces } from "../../../test/runner/host.ts";
 import { noopDataPlane } from "../../data-plane.ts";

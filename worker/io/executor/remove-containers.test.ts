@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
-import { asId } from "../../../base/id.ts";
-import { limits } from "../../../base/limit.ts";
+import { asId } from "../../../model/shared/id.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { buildContainerLabels, label } from "../../naming.ts";
 import { sampleTask } from "../../test/sample.ts";

@@ -1,7 +1,7 @@
 import { isEngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { getAttachmentTaskId, label } from "../../naming.ts";
 import type { Log } from "../log.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import { times } from "../../../base/limit.ts";
+import { times } from "../../../model/shared/limit.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import { noopDataPlane } from "../../data-plane.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";

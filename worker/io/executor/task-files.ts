@@ -2,11 +2,11 @@ import { chmodSync, existsSync, readdirSync, statSync, truncateSync } from "node
 import { chmod, chown, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { SkeinError } from "../../../base/error.ts";
-import type { TaskId } from "../../../base/id.ts";
 import { isInMemory } from "../../../base/io/is-in-memory.ts";
 import { getContainerPath } from "../../../model/service/container-file.ts";
 import type { FileTarget } from "../../../model/service/spec.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { TaskId } from "../../../model/shared/id.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import type { TemplateNode } from "../../../model/template/context.ts";
 import type { FileOwner } from "../../engine/engine.ts";

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { sampleTask } from "../../test/sample.ts";
 import { TaskRecord } from "./task-record.ts";

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { asId, type TaskId } from "../../../base/id.ts";
 import { realRandom } from "../../../base/io/real.ts";
+import { asId, type TaskId } from "../../../model/shared/id.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { buildContainerLabels } from "../../naming.ts";
 import { sampleTask } from "../../test/sample.ts";

@@ -1,9 +1,9 @@
 import * as grpc from "@grpc/grpc-js";
 import { getErrorMessage } from "../../../base/error.ts";
-import { asId, type TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { createTextMatcher } from "../../../base/io/text-matcher.ts";
+import { asId, type TaskId } from "../../../model/shared/id.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { dispatcher } from "../../../proto/rpc.ts";
 import type { LogLine, LogRequest } from "../../engine/engine.ts";

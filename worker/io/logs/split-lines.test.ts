@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { Readable } from "node:stream";
 import { expect, test } from "vitest";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { LogLine } from "../../engine/engine.ts";
 import { splitLogLines } from "./split-lines.ts";
 

@@ -1,4 +1,4 @@
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { LogLine } from "../../engine/engine.ts";
 
 const { logLineBytesMax } = limits;

@@ -1,10 +1,10 @@
 import type { Clock, MonotonicTime } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
-import type { TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import { drainQuery } from "../../../model/parse/node-queries.ts";
+import type { TaskId } from "../../../model/shared/id.ts";
 import type { Assignments } from "../../../model/task/assignment.ts";
 import { drainTimeoutMs } from "../../../model/task/drain.ts";
 import type { DataPlane } from "../../data-plane.ts";

@@ -2,12 +2,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
-import { asId } from "../../../base/id.ts";
 import type {
   ContainerNetworking,
   EngineAttachment,
   SandboxState,
 } from "../../../model/network/container-networking.ts";
+import { asId } from "../../../model/shared/id.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerNetwork } from "../../container.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";

@@ -1,8 +1,9 @@
 import type { Clock, MonotonicTime } from "../../../base/clock.ts";
 import { isEngineError } from "../../../base/docker/error.ts";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
 import type { ContainerNetworking, SandboxState } from "../../../model/network/container-networking.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerNetwork } from "../../container.ts";
 import type { DataPlane } from "../../data-plane.ts";

@@ -1,8 +1,9 @@
 import type { Duplex } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { getErrorMessage, SkeinError } from "../../../base/error.ts";
-import type { TaskId } from "../../../base/id.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { type PortForwardRequest, portForwardChannel } from "../../../model/network/port-forward.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { TaskId } from "../../../model/shared/id.ts";
 import type { ChannelHandlers } from "../session/channels.ts";
 
 interface RunningContainer {

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { getActiveAssignments } from "../../active-assignments.ts";
 import type { DataPlane } from "../../data-plane.ts";
 import type { Log } from "../log.ts";

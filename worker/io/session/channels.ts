@@ -1,8 +1,5 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { SkeinError } from "../../../base/error.ts";
-import type { NodeId } from "../../../base/id.ts";
-import { ChannelStream, sendChannelHeader } from "../../../base/io/channel-stream.ts";
 import {
   type ChannelHeader,
   type ChannelRequest,
@@ -11,6 +8,9 @@ import {
 } from "../../../model/node/channel.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import { getChannelQuery } from "../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
+import { ChannelStream, sendChannelHeader } from "../../../proto/channel-stream.ts";
 
 /**
  * Handlers for incoming channels, by kind. When a handler resolves, its side of the stream is closed for writing. If a

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { finished } from "node:stream/promises";
-import { SkeinError } from "../../../base/error.ts";
 import { hasLostOutput } from "../../../base/io/engine-close.ts";
 import { forward } from "../../../base/io/forward.ts";
 import { engineChannel } from "../../../model/node/channel.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { ChannelHandlers } from "./channels.ts";
 
 /** Connects managers to this node's Docker Engine. */

@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
-import { SkeinError } from "../../../base/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { ChannelHandlers } from "./channels.ts";
 
 /**

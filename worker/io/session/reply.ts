@@ -1,8 +1,8 @@
 import type { Clock } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
-import { limits } from "../../../base/limit.ts";
 import type { Topics } from "../../../model/node/query.ts";
 import { clockQuery, doctorQuery } from "../../../model/parse/node-queries.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { DataPlane } from "../../data-plane.ts";
 

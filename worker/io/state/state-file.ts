@@ -1,8 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
 import type { Generation } from "../../../model/cluster/generation.ts";
 import { isProxyItem } from "../../../model/http/proxy-items.ts";
 import { withoutEncryptionSecret } from "../../../model/network/encryption.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import type { AssignmentItem, Assignments, TaskReport } from "../../../model/task/assignment.ts";
 
 /** The format of worker.json. */

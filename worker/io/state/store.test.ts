@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../../base/id.ts";
+import { asId } from "../../../model/shared/id.ts";
 import { type AssignmentItem, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
 import { sampleTask } from "../../test/sample.ts";
 import { type SavedState, StateStore } from "./store.ts";

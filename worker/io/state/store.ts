@@ -1,11 +1,11 @@
 import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Instant } from "../../../base/clock.ts";
-import type { NodeId } from "../../../base/id.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import type { Generation } from "../../../model/cluster/generation.ts";
+import type { NodeId } from "../../../model/shared/id.ts";
 import { type Assignments, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
 import { Journal } from "./journal.ts";
 import { ProxyFileStore } from "./proxy-files.ts";

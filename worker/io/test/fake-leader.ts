@@ -1,6 +1,6 @@
 import * as grpc from "@grpc/grpc-js";
 import { assertPresent } from "../../../base/assert.ts";
-import { limits } from "../../../base/limit.ts";
+import { limits } from "../../../model/shared/limit.ts";
 import { type AssignmentItem, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
 import { getSharedBucket } from "../../../model/task/assignment-bucket.ts";
 import type { TaskState } from "../../../model/task/task.ts";

@@ -1,5 +1,5 @@
-import { SkeinError } from "../../../base/error.ts";
 import type { EngineNetwork } from "../../../model/network/container-networking.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import type { DataPlane } from "../../data-plane.ts";
 

@@ -3,7 +3,7 @@ import type { Duplex, Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { assertPresent } from "../../../base/assert.ts";
-import { precondition } from "../../../base/error.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { enterVolume, type VolumeDirectory } from "./local-directory.ts";
 import { createExitError, spawnInVolume } from "./process.ts";
 

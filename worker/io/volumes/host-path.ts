@@ -1,5 +1,5 @@
 import { realpath } from "node:fs/promises";
-import { precondition } from "../../../base/error.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { isHostPath, isWithin } from "../../../model/volume/data-mount.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { findUnmountedParent } from "../../engine/volumes/mount-point.ts";

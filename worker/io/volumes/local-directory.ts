@@ -1,8 +1,8 @@
 import { lstat, realpath, rename, stat } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
-import { SkeinError } from "../../../base/error.ts";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { getUnshareCommand } from "../../../base/io/unshare.ts";
+import { SkeinError } from "../../../model/shared/error.ts";
 import { isHostPath } from "../../../model/volume/data-mount.ts";
 import { toVolumeName } from "../../../model/volume/path-name.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";

@@ -1,11 +1,11 @@
 import { dirname } from "node:path";
 import { nanosPerMs } from "../../../base/clock.ts";
 import { EngineError } from "../../../base/docker/error.ts";
-import { precondition } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import type { Mount } from "../../../model/service/spec.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import { isHostPath } from "../../../model/volume/data-mount.ts";
 import { recreatedForLabel } from "../../../model/volume/move-protocol.ts";

@@ -1,5 +1,5 @@
 import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
-import { precondition, type SkeinError } from "../../../base/error.ts";
+import { precondition, type SkeinError } from "../../../model/shared/error.ts";
 import { confineToVolume, type VolumeDirectory } from "./local-directory.ts";
 
 export interface ExitResult {

@@ -1,4 +1,4 @@
-import { precondition } from "../../../base/error.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import { applyDecision, createCount, isBehind, type RefreshCount } from "../../../model/volume/refresh-count.ts";
 import type { VolumeStore } from "../../engine/engine.ts";
 

@@ -1,8 +1,8 @@
 import { realpath } from "node:fs/promises";
 import { EngineError } from "../../../base/docker/error.ts";
-import { precondition } from "../../../base/error.ts";
 import { KeyedQueue } from "../../../base/io/keyed-queue.ts";
 import { volumeSharingLabel } from "../../../model/labels/volume-sharing.ts";
+import { precondition } from "../../../model/shared/error.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import { normalizePath } from "../../../model/volume/data-mount.ts";
 import { getImageName, getPostgresDirectory, isDatabaseDirectory } from "../../../model/volume/database.ts";

@@ -1,6 +1,6 @@
 import { lazy, type ReactNode, Suspense } from "react";
-import { isUnhealthyError } from "../../../../base/docker/unhealthy.ts";
 import type { Task } from "../../../../model/api/responses.ts";
+import { isUnhealthyError } from "../../../../model/shared/unhealthy.ts";
 import { LoadingOrError, NodeLink, NotFound, RelativeTime, TaskState } from "../components/common.tsx";
 import { HealthOutput } from "../components/problem/log-tail.tsx";
 import { Tabs } from "../components/tabs.tsx";

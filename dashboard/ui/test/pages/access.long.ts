@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import type { Locator } from "playwright-core";
 import { beforeEach, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { PlannedCluster } from "../planned-cluster.ts";
 

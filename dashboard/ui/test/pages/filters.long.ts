@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import type { LogRecord } from "../../../../manager/api/backend.ts";
 import { sample } from "../../../../manager/api/test/fake-manager.ts";
 import type { AuditedChange } from "../../../../model/cluster/audit.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { put } from "../memory-cluster.ts";
 import { PlannedCluster } from "../planned-cluster.ts";

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { moveCommand } from "../../../../manager/plan/scenario/volumes.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { MoveStep } from "../../../../model/volume/move.ts";
 import { findMove } from "../../../../model/volume/switch.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";

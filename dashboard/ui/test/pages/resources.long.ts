@@ -5,8 +5,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Locator } from "playwright-core";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { joinCommand } from "../../../../manager/plan/scenario/leader.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { PlannedCluster } from "../planned-cluster.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { sample } from "../../../../manager/api/test/fake-manager.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { edgeCaseCluster } from "../edge-case-cluster.ts";
 import { cluster, link, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { put } from "../memory-cluster.ts";

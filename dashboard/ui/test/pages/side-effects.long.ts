@@ -1,6 +1,6 @@
 import type { Locator } from "playwright-core";
 import { expect, test } from "vitest";
-import { SkeinError } from "../../../../base/error.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import { cluster, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { PlannedCluster } from "../planned-cluster.ts";
 import { StorageCluster } from "../storage-cluster.ts";

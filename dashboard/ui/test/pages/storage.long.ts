@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { Locator } from "playwright-core";
 import { beforeEach, describe, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { listFailovers } from "../../../../model/volume/switch.ts";
 import { cluster, link, open, page, setUpDashboardTests, user } from "../harness.ts";
 import { StorageCluster } from "../storage-cluster.ts";

@@ -1,8 +1,8 @@
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import { type FakeManager, sample } from "../../../../manager/api/test/fake-manager.ts";
 import type { BackupTarget } from "../../../../model/backup/target.ts";
 import type { Labels } from "../../../../model/cluster/meta.ts";
+import { asId } from "../../../../model/shared/id.ts";
 
 /**
  * Adds a manager, and one service for each set of labels. Each service has a running task and a stopped task. The tasks

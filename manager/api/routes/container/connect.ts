@@ -1,10 +1,10 @@
-import { SkeinError } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import { asArray, asObject, asString, getField } from "../../../../base/json.ts";
-import { times } from "../../../../base/limit.ts";
 import { attachmentLabel } from "../../../../model/labels/attachment.ts";
 import type { ContainerNetworking } from "../../../../model/network/container-networking.ts";
 import type { NetworkAttachmentConfig } from "../../../../model/service/spec.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { times } from "../../../../model/shared/limit.ts";
 import type { AttachedTask } from "../../../../model/task/attached-task.ts";
 import type { Attachment, AttachmentRequest } from "../../backend.ts";
 import { type ApiResponse, bufferResponse, type Call, empty } from "../../call.ts";

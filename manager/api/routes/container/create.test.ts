@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SkeinError } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { FakeEndpoint } from "../../test/fake-endpoint.ts";
 
 /* Tests `docker run --network` with networks of the swarm. */

@@ -1,8 +1,8 @@
-import { SkeinError } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import { asArray, asObject, asString, getField } from "../../../../base/json.ts";
-import { times } from "../../../../base/limit.ts";
 import { attachmentLabel, managedLabel } from "../../../../model/labels/attachment.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { times } from "../../../../model/shared/limit.ts";
 import { PermissionDeniedError } from "../../../authz/rbac/routes.ts";
 import type { Attachment, AttachmentRequest } from "../../backend.ts";
 import { type ApiResponse, type BufferedResponse, bufferResponse, type Call, json } from "../../call.ts";

@@ -1,7 +1,7 @@
 import { request } from "node:http";
 import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { sampleNetwork } from "../../../../worker/io/test/recording-data-plane.ts";
 import { parsePortsLabel } from "../../standalone/port-bindings.ts";
 import { FakeEndpoint } from "../../test/fake-endpoint.ts";

@@ -1,9 +1,9 @@
-import { SkeinError } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import { asString } from "../../../../base/json.ts";
-import { times } from "../../../../base/limit.ts";
 import { attachmentLabel } from "../../../../model/labels/attachment.ts";
 import type { NetworkAttachmentConfig } from "../../../../model/service/spec.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { times } from "../../../../model/shared/limit.ts";
 import type { AttachedTask, StandaloneContainer } from "../../../../model/task/attached-task.ts";
 import type { PortBinding } from "../../../../model/task/standalone.ts";
 import type { Attachment, AttachmentRequest } from "../../backend.ts";

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import type { Caller, Grant } from "../../../../model/cluster/access.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { FakeEndpoint } from "../../test/fake-endpoint.ts";
 import { sample } from "../../test/fake-manager.ts";
 

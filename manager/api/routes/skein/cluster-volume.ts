@@ -1,5 +1,3 @@
-import { precondition, SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { VolumeCopy, VolumeDetails } from "../../../../model/api/volume-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { type Volume, type VolumeUsage, volumeId } from "../../../../model/cluster/volume.ts";
@@ -7,6 +5,8 @@ import { getNodeName } from "../../../../model/node/description.ts";
 import { findNodesByHostname } from "../../../../model/node/rejoin.ts";
 import { volumeUsageQuery } from "../../../../model/parse/node-queries.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import {
   attractsTasks,
   getOldCopy,

@@ -1,5 +1,5 @@
 import { stat } from "node:fs/promises";
-import { SkeinError } from "../../../../base/error.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import { type ApiResponse, type Call, json } from "../../call.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 

@@ -1,9 +1,9 @@
 import { assertPresent } from "../../../../base/assert.ts";
-import { badRequest, SkeinError } from "../../../../base/error.ts";
 import { asObject } from "../../../../base/json.ts";
 import type { JoinTokenResponse } from "../../../../model/api/responses.ts";
 import { getParentTokens } from "../../../../model/cluster/cluster.ts";
 import { parseNodeSpec } from "../../../../model/parse/node-spec.ts";
+import { badRequest, SkeinError } from "../../../../model/shared/error.ts";
 import { deriveJoinToken } from "../../../ca/join-token.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, json } from "../../call.ts";

@@ -1,12 +1,12 @@
 import { setImmediate } from "node:timers/promises";
 import type { Clock } from "../../../../base/clock.ts";
-import { SkeinError } from "../../../../base/error.ts";
 import { wait } from "../../../../base/io/wait.ts";
 import { getField } from "../../../../base/json.ts";
 import type { LiveRow } from "../../../../model/api/live.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import { clusterNameLabel } from "../../../../model/cluster/name.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import { withPreviews } from "../../../authz/rbac/previews.ts";
 import { isVisible, VisibleView } from "../../../authz/rbac/visible-view.ts";
 import type { CommittedChange } from "../../backend.ts";

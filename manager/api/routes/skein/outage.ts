@@ -1,10 +1,10 @@
-import type { NodeId, ServiceId } from "../../../../base/id.ts";
 import type * as answer from "../../../../model/api/responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getMinAvailable, minAvailableLabel } from "../../../../model/labels/min-available.ts";
 import { formatStatusMessage } from "../../../../model/node/condition-message.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { ServiceOutage } from "../../../../model/node/outage.ts";
+import type { NodeId, ServiceId } from "../../../../model/shared/id.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import { loadManagerFeatures } from "../../../features/registry.ts";
 import type { ManagerBackend } from "../../backend.ts";

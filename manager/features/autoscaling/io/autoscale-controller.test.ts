@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { SkeinError } from "../../../../base/error.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { ScenarioRunner } from "../../../plan/scenario/runner.ts";
 import { createAutoscaleController } from "./autoscale-controller.ts";

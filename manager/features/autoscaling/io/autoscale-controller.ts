@@ -1,12 +1,13 @@
 import type { Duplex } from "node:stream";
 import type { Instant } from "../../../../base/clock.ts";
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import { asId, type NodeId, type ServiceId, type TaskId } from "../../../../base/id.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { asString, getField } from "../../../../base/json.ts";
 import { parseAutoscale } from "../../../../model/labels/features/autoscaling.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import { getMode, type Service } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId, type NodeId, type ServiceId, type TaskId } from "../../../../model/shared/id.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import { createEngine } from "../../../api/engine/engine.ts";
 import { type Controller, type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";

@@ -1,5 +1,4 @@
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import { asId, type NodeId } from "../../../../base/id.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import type { FilesQuery, FilesReply, RepositoryFile, StorageByNode } from "../../../../model/backup/directory.ts";
 import type { Snapshot } from "../../../../model/backup/job.ts";
@@ -8,6 +7,8 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { NodeQuery } from "../../../../model/node/query.ts";
 import { backupDirectoryQuery, backupFilesQuery } from "../../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../../model/shared/id.ts";
 import { getStorageByNode, maxRecordedNodes } from "../known-repositories.ts";
 import { findManagerNode, type ListingBackend } from "./repositories.ts";
 

@@ -1,7 +1,5 @@
 import { once } from "node:events";
 import { posix } from "node:path";
-import { badRequest, precondition } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { backupExportChannel, type ExportRequest } from "../../../../model/backup/export.ts";
 import {
   type BackupPart,
@@ -13,6 +11,8 @@ import {
 import type { RepositoryAccess } from "../../../../model/backup/target.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Mount } from "../../../../model/service/spec.ts";
+import { badRequest, precondition } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { isWithin } from "../../../../model/volume/data-mount.ts";
 import type { ComponentPort, ManagerBackend } from "../../../api/backend.ts";
 import type { ApiResponse, Call } from "../../../api/call.ts";

@@ -1,6 +1,5 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import type { BackupSummary } from "../../../../model/backup/api.ts";
 import type { RepositoryFile } from "../../../../model/backup/directory.ts";
 import { completeTag, type Snapshot } from "../../../../model/backup/job.ts";
@@ -26,6 +25,8 @@ import { isSafeRepositoryName } from "../../../../model/labels/features/backups.
 import { getNodeName } from "../../../../model/node/description.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import type { Call } from "../../../api/call.ts";
 import { listVisibleServices } from "../../../api/rows.ts";

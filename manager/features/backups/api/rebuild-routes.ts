@@ -1,8 +1,9 @@
 import { Readable } from "node:stream";
-import { badRequest, getErrorMessage, SkeinError } from "../../../../base/error.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import { clusterRepositoryPath } from "../../../../model/backup/target.ts";
 import { applyTargetRequest, parseTargetRequest } from "../../../../model/parse/backup/messages.ts";
+import { badRequest, SkeinError } from "../../../../model/shared/error.ts";
 import type { ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";

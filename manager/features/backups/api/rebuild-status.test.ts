@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import { mediaTypes } from "../../../../model/image/image.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { getCluster } from "../../../control/check.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";

@@ -1,7 +1,5 @@
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
-import { times } from "../../../../base/limit.ts";
 import { findBackupTarget, requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import type { Snapshot } from "../../../../model/backup/job.ts";
 import type { BackupTarget } from "../../../../model/backup/target.ts";
@@ -12,6 +10,9 @@ import { getNodeName } from "../../../../model/node/description.ts";
 import { backupListQuery } from "../../../../model/parse/node-queries.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
+import { times } from "../../../../model/shared/limit.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { createSnapshotLister, type SnapshotRequest } from "../io/repository.ts";
 

@@ -1,5 +1,4 @@
-import { getErrorMessage, precondition } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import type { RunRequest } from "../../../../model/backup/api.ts";
 import { findBackupTarget } from "../../../../model/backup/coverage.ts";
@@ -9,6 +8,8 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { historyListQuery } from "../../../../model/parse/node-queries.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
+import { precondition } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { parseHistoryVolume, type RestorePoint } from "../../../../model/volume/restore-point.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import type { Call } from "../../../api/call.ts";

@@ -1,5 +1,3 @@
-import { precondition } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../../model/backup/api.ts";
 import { requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
@@ -19,6 +17,8 @@ import type { Node } from "../../../../model/node/node.ts";
 import { parseRunRequest } from "../../../../model/parse/backup/messages.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
+import { precondition } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { FakeEndpoint } from "../../../api/test/fake-endpoint.ts";
 
 test("names the primary's node, and no slot, while a dump is loaded into the primary", async () => {

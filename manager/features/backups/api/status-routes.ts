@@ -1,5 +1,5 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import type {
   BackupCondition,
@@ -25,6 +25,7 @@ import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { buildResponse } from "../../../api/convert/meta.ts";

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { FakeEndpoint } from "../../../api/test/fake-endpoint.ts";
 
 let endpoint: FakeEndpoint;

@@ -1,5 +1,4 @@
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import type { TargetSummary } from "../../../../model/backup/api.ts";
 import type { TargetSettings } from "../../../../model/backup/command.ts";
 import { findDefaultTarget } from "../../../../model/backup/coverage.ts";
@@ -8,6 +7,8 @@ import { clusterRepositoryPath, getTargetKind } from "../../../../model/backup/t
 import type { View } from "../../../../model/cluster/view.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { applyTargetRequest, parseTargetName, parseTargetRequest } from "../../../../model/parse/backup/messages.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";

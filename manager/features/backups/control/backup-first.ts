@@ -1,8 +1,6 @@
 import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import { formatWaitTime } from "../../../../base/duration.ts";
-import { SkeinError } from "../../../../base/error.ts";
-import type { ServiceId } from "../../../../base/id.ts";
 import { findBackupTarget } from "../../../../model/backup/coverage.ts";
 import { hasFailedBackupBeforeUpdate } from "../../../../model/backup/image-backups.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
@@ -15,6 +13,8 @@ import { isDatabaseService } from "../../../../model/service/database-service.ts
 import { automaticUpdateAuthor } from "../../../../model/service/follow.ts";
 import { isSameImage } from "../../../../model/service/same-image.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import type { ServiceId } from "../../../../model/shared/id.ts";
 import { findPreview } from "../../../../model/stack/preview.ts";
 import { isLive, isRunning, type Task } from "../../../../model/task/task.ts";
 import { requireRow } from "../../../control/check.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getServingService, isHeld } from "../../../../model/release/hold.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { isAvailable } from "../../../../model/task/task.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { volumeReport } from "../../../plan/scenario/volumes.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { findBackups } from "../../../../model/backup/stored-backup.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { everyLoss } from "../../../../model/shared/loss-names.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { findProblems } from "../../../problems/problem.ts";

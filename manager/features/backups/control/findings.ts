@@ -1,4 +1,3 @@
-import { precondition, SkeinError } from "../../../../base/error.ts";
 import { describeUnreadDump, type JobReport } from "../../../../model/backup/job.ts";
 import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
 import { hasBackupSettings } from "../../../../model/labels/features/backups.ts";
@@ -11,6 +10,7 @@ import {
   omitIgnoredData,
 } from "../../../../model/service/outside-data.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
 import { listVolumes, type Replica } from "../../../operations/replica.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { listCopiedMounts, omitCopiedData } from "../../../volume/copied-mounts.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import type { JobReport } from "../../../../model/backup/job.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { hourMs, minuteMs, Simulation } from "./test/simulation.ts";
 

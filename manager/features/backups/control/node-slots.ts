@@ -1,6 +1,6 @@
 import type { Instant } from "../../../../base/clock.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { BackupRun } from "../../../../model/backup/run.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { Draft } from "../../../store/draft.ts";
 
 /**

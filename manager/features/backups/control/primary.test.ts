@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { findDefaultBackup } from "../../../../model/backup/stored-backup.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { isLive, type Task } from "../../../../model/task/task.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { findServiceBackupProblems } from "../problems.ts";

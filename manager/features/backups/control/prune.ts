@@ -1,6 +1,4 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { precondition, SkeinError } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
 import { findBackupTarget, requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import { isOutOfSpace, type Snapshot } from "../../../../model/backup/job.ts";
@@ -12,6 +10,8 @@ import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { backupLabel, getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { requireRow } from "../../../control/check.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { getStorageByNode, listDirectoryNodes } from "../known-repositories.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import { findBackups } from "../../../../model/backup/stored-backup.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import { attractsTasks } from "../../../../model/volume/copy-state.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";

@@ -1,4 +1,3 @@
-import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
 import { requireBackupPolicy } from "../../../../model/backup/coverage.ts";
 import { dumpsPrimary, primaryDumpSlot } from "../../../../model/backup/primary-dump.ts";
@@ -7,6 +6,7 @@ import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { admit, describeConflict, describeProgress, type Request } from "../../../../model/operation/overlap.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
 import { findPreview } from "../../../../model/stack/preview.ts";
 import { done, requireRow } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";

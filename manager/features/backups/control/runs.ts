@@ -1,7 +1,6 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { type Instant, never } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
-import type { Id, NodeId } from "../../../../base/id.ts";
 import type { BackupJob } from "../../../../model/backup/job.ts";
 import {
   type BackupRun,
@@ -15,6 +14,7 @@ import {
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import type { Id, NodeId } from "../../../../model/shared/id.ts";
 import { endSwitch } from "../../../operations/volume-switch.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { stopUpdate } from "./stop-update.ts";

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
 import { omit } from "../../../../base/collections.ts";
-import { asId } from "../../../../base/id.ts";
 import type { DirectoryInfo } from "../../../../model/backup/directory.ts";
 import type { JobReport } from "../../../../model/backup/job.ts";
 import { type BackupRun, getRunSubject } from "../../../../model/backup/run.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { parseJobReport } from "../../../../model/parse/backup/messages.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { findProblems } from "../../../problems/problem.ts";
 import { createDraft } from "../../../store/draft.ts";

@@ -1,6 +1,4 @@
 import { omit } from "../../../../base/collections.ts";
-import { precondition } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { findBackupTarget } from "../../../../model/backup/coverage.ts";
 import { type BackupRun, isRestoreOrRecovery } from "../../../../model/backup/run.ts";
 import { formatTags } from "../../../../model/backup/stored-backup.ts";
@@ -8,6 +6,8 @@ import type { View } from "../../../../model/cluster/view.ts";
 import { getBackupPolicy } from "../../../../model/labels/features/backups.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { getRequestedService, getServingService } from "../../../../model/release/hold.ts";
+import { precondition } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { isRunning } from "../../../../model/task/task.ts";
 import { listTasks, type Replica } from "../../../operations/replica.ts";
 import { listSlots } from "../../../operations/slots.ts";

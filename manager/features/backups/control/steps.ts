@@ -1,7 +1,5 @@
 import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
-import { precondition, SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
 import {
   type BackupJob,
@@ -22,6 +20,8 @@ import {
 } from "../../../../model/backup/stored-backup.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { isLive } from "../../../../model/task/task.ts";
 import { getKeptVolumeName } from "../../../../model/volume/move-protocol.ts";
 import { findSwitch, type RestoreSwitch } from "../../../../model/volume/switch.ts";

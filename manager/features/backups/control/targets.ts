@@ -1,6 +1,5 @@
 import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
-import { invalid, precondition, SkeinError } from "../../../../base/error.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
 import { type BackupRun, hasGoodBackup, type SlotStatus } from "../../../../model/backup/run.ts";
 import { type BackupTarget, getTargetKind } from "../../../../model/backup/target.ts";
@@ -11,6 +10,7 @@ import { listActiveSpecs } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import { invalid, precondition, SkeinError } from "../../../../model/shared/error.ts";
 import { done } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";
 import { passGate } from "../../../control/gate/gate.ts";

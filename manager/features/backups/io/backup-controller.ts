@@ -1,6 +1,6 @@
-import { asId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { hasBackupSettings } from "../../../../model/labels/features/backups.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { type Controller, type LeaderPort, planLazily } from "../../../io/controller/controller.ts";
 
 /**

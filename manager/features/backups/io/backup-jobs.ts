@@ -1,4 +1,4 @@
-import { asId } from "../../../../base/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import {
   createFailingJob,
   type Job,

@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import type { JobReport } from "../../../../model/backup/job.ts";
 import { parseJobReport } from "../../../../model/parse/backup/messages.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { isLive, isRunning, type Task } from "../../../../model/task/task.ts";
 import { describeOperations } from "../../../api/convert/operation.ts";
 import type { LeaderPort, PlanContext } from "../../../io/controller/controller.ts";

@@ -1,11 +1,11 @@
 import type { Instant } from "../../../../base/clock.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { type ExpiredLease, jobLeaseMs, staleLockAgeMs } from "../../../../model/backup/job.ts";
 import type { BackupRun } from "../../../../model/backup/run.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { hasOlderVersion } from "../../../../model/node/version.ts";
 import { backupUnlockQuery } from "../../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { Job, LeaderPort } from "../../../io/controller/controller.ts";
 import { isNodeLost } from "../../../operations/replica.ts";
 import { getRepositoryAccess } from "./repository.ts";

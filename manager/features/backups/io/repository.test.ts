@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { NodeId } from "../../../../base/id.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { SnapshotLister } from "./repository.ts";
 

@@ -1,12 +1,12 @@
 import { createHmac } from "node:crypto";
-import { SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import type { TargetSettings } from "../../../../model/backup/command.ts";
 import type { Snapshot, SnapshotQuery } from "../../../../model/backup/job.ts";
 import type { BackupTarget, RepositoryAccess } from "../../../../model/backup/target.ts";
 import { backupListQuery } from "../../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { ComponentPort, ManagerBackend } from "../../../api/backend.ts";
 
 export interface SnapshotRequest {

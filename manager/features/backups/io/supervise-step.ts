@@ -1,6 +1,5 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { BackupCommand } from "../../../../model/backup/command.ts";
 import type { JobPoll, JobReport } from "../../../../model/backup/job.ts";
 import type { BackupRun } from "../../../../model/backup/run.ts";
@@ -8,6 +7,7 @@ import { getFilterTags } from "../../../../model/backup/stored-backup.ts";
 import type { BackupTarget, RepositoryAccess } from "../../../../model/backup/target.ts";
 import type { NodeClient } from "../../../../model/node/query.ts";
 import { backupJobQuery } from "../../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { Job, LeaderPort } from "../../../io/controller/controller.ts";
 import { listExpiredLeases, listRemovedHosts } from "./left-locks.ts";
 import { getRepositoryAccess, listSnapshots } from "./repository.ts";

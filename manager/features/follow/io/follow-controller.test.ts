@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { parseServiceSpec } from "../../../../model/parse/service-spec.ts";
 import { isNewDigest } from "../../../../model/service/follow.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { isTerminal, type TaskState } from "../../../../model/task/task.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { TestLeader } from "../../../plan/scenario/leader.ts";

@@ -1,7 +1,6 @@
 import { backoffDelay } from "../../../../base/backoff.ts";
 import type { Random } from "../../../../base/clock.ts";
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import type { ServiceId } from "../../../../base/id.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { getTaggedName } from "../../../../model/registry/reference.ts";
 import { getRequestedService } from "../../../../model/release/hold.ts";
@@ -13,6 +12,8 @@ import {
   type TagCheck,
 } from "../../../../model/service/follow.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import type { ServiceId } from "../../../../model/shared/id.ts";
 import type { Controller, Job, LeaderPort } from "../../../io/controller/controller.ts";
 
 interface FollowPort extends Pick<LeaderPort, "view" | "clock" | "submit" | "log"> {

@@ -1,7 +1,5 @@
 import { Readable } from "node:stream";
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
-import { type BlobReceipt, type PutBlobRequest, sendBlob } from "../../../../base/io/blob-channel.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { isImageStoreAvailable, listAvailableImageHolders } from "../../../../model/image/copies.ts";
 import type { Layer } from "../../../../model/image/image.ts";
@@ -9,6 +7,9 @@ import { blobUploadChannel } from "../../../../model/image/node-protocol.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { getExhaustedDirectories } from "../../../../model/node/full-disk.ts";
 import type { Node } from "../../../../model/node/node.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
+import { type BlobReceipt, type PutBlobRequest, sendBlob } from "../../../../proto/blob-channel.ts";
 import type { NodeBackend, ReadBackend } from "../../../api/backend.ts";
 
 export interface AvailableLayer {

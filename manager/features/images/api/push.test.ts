@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { ImageScenario } from "../test/image-scenario.ts";
 import { listPushWarnings } from "./push.ts";
 

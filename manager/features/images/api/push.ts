@@ -1,5 +1,3 @@
-import { SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { getContentDigest } from "../../../../base/io/digest.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
@@ -12,6 +10,8 @@ import {
 import { type ImageContent, listConfigDigests, type StoredImage } from "../../../../model/image/image.ts";
 import { getImageOwner } from "../../../../model/image/lookup.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";
 import { convertPlatform } from "./convert.ts";

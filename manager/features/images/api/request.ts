@@ -1,4 +1,3 @@
-import { badRequest } from "../../../../base/error.ts";
 import { asString, getField } from "../../../../base/json.ts";
 import { toPrintable } from "../../../../base/printable.ts";
 import { type ImagePlatform, isDigest } from "../../../../model/image/image.ts";
@@ -7,6 +6,7 @@ import { normalizeTag } from "../../../../model/image/lookup.ts";
 import { isImageReference } from "../../../../model/parse/image-reference.ts";
 import { missingLayersRequestSchema, pushRequestSchema } from "../../../../model/parse/image-request.ts";
 import { readDocument } from "../../../../model/parse/schema.ts";
+import { badRequest } from "../../../../model/shared/error.ts";
 import { splitPreviewStack } from "../../../../model/shared/preview.ts";
 import type { Call } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";

@@ -1,8 +1,8 @@
-import { SkeinError } from "../../../../base/error.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { MissingLayersResponse, RemoveImageResponse } from "../../../../model/image/api.ts";
 import type { ImageOwner, StoredImage } from "../../../../model/image/image.ts";
 import { getImageOwner, getReferenceDigest, normalizeTag } from "../../../../model/image/lookup.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { parseStrictBoolean } from "../../../api/http/query.ts";

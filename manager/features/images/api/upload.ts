@@ -1,6 +1,6 @@
-import { SkeinError } from "../../../../base/error.ts";
 import { type LayerUploadResponse, layerContentType } from "../../../../model/image/api.ts";
 import { mediaTypes } from "../../../../model/image/image.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import { type ApiResponse, bufferResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { toInternalCall } from "../../../api/forwarding/internal-call.ts";
 import type { LocalContext } from "../../../api/local-route.ts";

@@ -1,7 +1,7 @@
-import { SkeinError } from "../../../../base/error.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { ImageOwner, StoredImage } from "../../../../model/image/image.ts";
 import { getImageOwner } from "../../../../model/image/lookup.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type { Context } from "../../../control/context.ts";
 import { withOwner } from "../../../control/service/share-image.ts";
 import type { Draft } from "../../../store/draft.ts";

@@ -1,10 +1,10 @@
 import { omit } from "../../../../base/collections.ts";
-import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import { getUploadId, type ImageOwner, type StoredImage } from "../../../../model/image/image.ts";
 import { imageLimits } from "../../../../model/image/limits.ts";
 import { getImageOwner, resolveStoredTag } from "../../../../model/image/lookup.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
 import { done } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";
 import { withOwner } from "../../../control/service/share-image.ts";

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import { parseServiceSpec } from "../../../../model/parse/service-spec.ts";
 import { type CacheResponse, type CacheStep, imageCacheTimeouts } from "../../../../model/registry/cache.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { TestRegistry } from "../../../../test/cluster/harness/registry.ts";
 import { joinCommand, nodeStatus, TestLeader } from "../../../plan/scenario/leader.ts";
 import { findGarbage } from "../garbage.ts";

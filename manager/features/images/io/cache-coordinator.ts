@@ -1,7 +1,5 @@
 import { hash } from "node:crypto";
 import type { Clock, MonotonicTime } from "../../../../base/clock.ts";
-import { SkeinError } from "../../../../base/error.ts";
-import { asId, type NodeId, type TaskId } from "../../../../base/id.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import { asArray, asObject, asString } from "../../../../base/json.ts";
@@ -21,6 +19,8 @@ import {
 } from "../../../../model/registry/cache.ts";
 import { describeImage, type ManifestDocument } from "../../../../model/registry/manifest.ts";
 import { parseRegistryReference } from "../../../../model/registry/reference.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId, type NodeId, type TaskId } from "../../../../model/shared/id.ts";
 import { findUsableCopy, getNodePlatform, listClusterPlatforms, planDownload, type RequiredImage } from "../cache.ts";
 
 export interface CachePort {

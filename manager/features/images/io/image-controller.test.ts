@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
-import { asId, type NodeId } from "../../../../base/id.ts";
 import { unusedImageGraceMs } from "../../../../model/image/limits.ts";
+import { asId, type NodeId } from "../../../../model/shared/id.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { digestOf, ImageScenario } from "../test/image-scenario.ts";
 import { createImageController } from "./image-controller.ts";

@@ -1,8 +1,8 @@
-import type { NodeId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { ImageCopy, ImageStoreQuery } from "../../../../model/image/node-protocol.ts";
 import type { NodeClient } from "../../../../model/node/query.ts";
 import { imageStoreQuery } from "../../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { Controller, Job, LeaderPort, Plan, PlanContext } from "../../../io/controller/controller.ts";
 import { findGarbage } from "../garbage.ts";
 import { planPlacements } from "../placement.ts";

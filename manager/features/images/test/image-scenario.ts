@@ -1,11 +1,11 @@
 import { assertPresent } from "../../../../base/assert.ts";
-import { SkeinError } from "../../../../base/error.ts";
-import { asId, type NodeId } from "../../../../base/id.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { type BlobDescriptor, mediaTypes, type StoredImage } from "../../../../model/image/image.ts";
 import type { ImageCopy } from "../../../../model/image/node-protocol.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import type { NodeDescription } from "../../../../model/node/node.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../../model/shared/id.ts";
 import { nodeStatus } from "../../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../../plan/scenario/runner.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";

@@ -1,10 +1,10 @@
-import { asId } from "../../../../base/id.ts";
 import type { AccessLogLine, AccessLogResponse } from "../../../../model/api/route-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { AccessLogEntry, AccessLogRequest } from "../../../../model/http/node-status.ts";
 import { getHostname, getNodeName } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import { accessLogQuery } from "../../../../model/parse/node-queries.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { queryIngressNodes } from "./query-nodes.ts";

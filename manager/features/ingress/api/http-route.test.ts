@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import type { SiteCertificate } from "../../../../model/http/certificate.ts";
 import type { ProxyHealth } from "../../../../model/http/node-status.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { ProblemTracker } from "../../../api/problem-tracker.ts";
 import { FakeEndpoint } from "../../../api/test/fake-endpoint.ts";
 import { sample } from "../../../api/test/fake-manager.ts";

@@ -1,10 +1,10 @@
-import { SkeinError } from "../../../../base/error.ts";
 import { accessLogTailMax, type RouteSummary, routeStatuses } from "../../../../model/api/route-responses.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getRouteId } from "../../../../model/http/route.ts";
 import { getStackName } from "../../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { matchesAny, parseEnumFilter, readFilters } from "../../../api/filters.ts";

@@ -1,5 +1,4 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { SkeinError } from "../../../../base/error.ts";
 import { buildProxyState } from "../../../../ingress/assigned-state.ts";
 import { type ProxyRequest, type Resolution, resolveRequest } from "../../../../ingress/resolve-request.ts";
 import type { RouteCertificate, RouteInspection, RouteTask } from "../../../../model/api/route-responses.ts";
@@ -11,6 +10,7 @@ import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../../../..
 import { getAllHosts, getRouteId, type HttpRoute } from "../../../../model/http/route.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { getHostname } from "../../../../model/node/description.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import { getItemKey } from "../../../../model/task/assignment.ts";
 import { getListedTaskName, listVisibleServices } from "../../../api/rows.ts";
 import { getRoutes } from "../../../store/routes.ts";

@@ -1,5 +1,4 @@
 import { X509Certificate } from "node:crypto";
-import { invalid, SkeinError } from "../../../../base/error.ts";
 import {
   defaultAcmeDirectory,
   describeSetting,
@@ -7,6 +6,7 @@ import {
   type IngressUpdate,
 } from "../../../../model/http/ingress.ts";
 import { parseIngressUpdate } from "../../../../model/parse/ingress-update.ts";
+import { invalid, SkeinError } from "../../../../model/shared/error.ts";
 import type { ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { readJson } from "../../../api/http/body.ts";

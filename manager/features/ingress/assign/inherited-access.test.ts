@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import { buildProxyState } from "../../../../ingress/assigned-state.ts";
 import type { ProxyRoute } from "../../../../ingress/proxy-state.ts";
 import { resolveRequest } from "../../../../ingress/resolve-request.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { Assigner } from "../../../assign/assigner.ts";
 import { managerFeatures } from "../../../control/test/features.ts";
 import { passwordFile, RouteScenario, route } from "../../../plan/scenario/routes.ts";

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { AssignmentItem } from "../../../../model/task/assignment.ts";
 import { type AffectedNodes, Assigner } from "../../../assign/assigner.ts";
 import { managerFeatures } from "../../../control/test/features.ts";

@@ -1,4 +1,3 @@
-import { asId, type NodeId, type ServiceId } from "../../../../base/id.ts";
 import { isIngressNode, isSelectedForIngress } from "../../../../model/http/ingress-node.ts";
 import {
   affectsOtherRoutes,
@@ -11,6 +10,7 @@ import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { awaitsEncryption } from "../../../../model/network/encryption.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { asId, type NodeId, type ServiceId } from "../../../../model/shared/id.ts";
 import type { FaultGuard } from "../../../assign/fault-guard.ts";
 import type { ProxyAssignments, RowChange } from "../../../assign/feature-assignments.ts";
 import { SharedPart } from "../../../assign/shared-part.ts";

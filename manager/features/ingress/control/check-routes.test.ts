@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { SkeinError } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { nodeStatus } from "../../../plan/scenario/leader.ts";
 import { passwordFile, RouteScenario, route } from "../../../plan/scenario/routes.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";

@@ -1,4 +1,3 @@
-import { invalid } from "../../../../base/error.ts";
 import { listNewReferences, proxyPorts } from "../../../../model/http/claims.ts";
 import { decodeContent } from "../../../../model/http/file-content.ts";
 import { ingressLabel, listIngressNodes } from "../../../../model/http/ingress-node.ts";
@@ -13,6 +12,7 @@ import { formatHostnames, isListening } from "../../../../model/node/description
 import { isDownOrLocked } from "../../../../model/node/node.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { invalid } from "../../../../model/shared/error.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { getNetworks } from "../../../store/index.ts";
 import type { IndexedView } from "../../../store/reads.ts";

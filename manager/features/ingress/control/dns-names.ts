@@ -1,9 +1,9 @@
 import { omit } from "../../../../base/collections.ts";
-import { invalid } from "../../../../base/error.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { Ingress, IngressUpdate } from "../../../../model/http/ingress.ts";
 import type { AddressStatus, ManagedName } from "../../../../model/http/public-dns.ts";
+import { invalid } from "../../../../model/shared/error.ts";
 import { done } from "../../../control/check.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { describeMissingAddresses, labelCommand } from "../public-dns/targets.ts";

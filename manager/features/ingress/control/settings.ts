@@ -1,4 +1,3 @@
-import { invalid, SkeinError } from "../../../../base/error.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import {
@@ -10,6 +9,7 @@ import {
   ingressId,
   type ScalarSetting,
 } from "../../../../model/http/ingress.ts";
+import { invalid, SkeinError } from "../../../../model/shared/error.ts";
 import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { nameKey } from "../../../store/index.ts";

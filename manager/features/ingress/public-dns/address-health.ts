@@ -1,9 +1,9 @@
-import type { NodeId } from "../../../../base/id.ts";
 import { getFamily } from "../../../../base/ip/address.ts";
 import { getPublicAddresses } from "../../../../model/http/public-address.ts";
 import type { AddressStatus } from "../../../../model/http/public-dns.ts";
 import { getConditions } from "../../../../model/node/condition.ts";
 import { isDownOrLocked, type Node } from "../../../../model/node/node.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { Targets } from "./targets.ts";
 
 /** A response from any server other than a Skein proxy counts as `failed`. */

@@ -1,8 +1,8 @@
 import { getErrorMessage } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { type ArchivedLog, type ArchiveFilter, matchesArchiveFilter } from "../../../../model/logs/archive.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { logArchiveQuery } from "../../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import type { Call } from "../../../api/call.ts";
 

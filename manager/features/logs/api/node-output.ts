@@ -1,8 +1,8 @@
-import { isUnhealthyError } from "../../../../base/docker/unhealthy.ts";
-import { badRequest, precondition } from "../../../../base/error.ts";
 import type { HealthOutputResponse, NodeLogResponse } from "../../../../model/api/log-responses.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { daemonLogQuery, healthOutputQuery } from "../../../../model/parse/node-queries.ts";
+import { badRequest, precondition } from "../../../../model/shared/error.ts";
+import { isUnhealthyError } from "../../../../model/shared/unhealthy.ts";
 import { redactOutput } from "../../../../model/task/redact-output.ts";
 import { getClusterView } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";

@@ -1,5 +1,5 @@
-import { badRequest } from "../../../../base/error.ts";
 import { type LogSearch, logSearchLimits } from "../../../../model/logs/search.ts";
+import { badRequest } from "../../../../model/shared/error.ts";
 import { parseLenientBoolean } from "../../../api/http/query.ts";
 
 /** Parses the parameters `grep` and `ignore-case`. Throws BAD_REQUEST. */

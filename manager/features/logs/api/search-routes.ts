@@ -1,9 +1,9 @@
-import { badRequest, SkeinError } from "../../../../base/error.ts";
-import { asId, type TaskId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import type { ArchivedLog, ArchiveFilter } from "../../../../model/logs/archive.ts";
 import { logSearchLimits } from "../../../../model/logs/search.ts";
+import { badRequest, SkeinError } from "../../../../model/shared/error.ts";
+import { asId, type TaskId } from "../../../../model/shared/id.ts";
 import { parseSince, parseTimestampNanos } from "../../../../model/shared/log-position.ts";
 import { isCommand } from "../../../../model/task/role.ts";
 import type { LogRecord, LogsRequest, ManagerBackend } from "../../../api/backend.ts";

@@ -1,7 +1,8 @@
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import type * as answer from "../../../../model/api/responses.ts";
 import { type Alert, alertFormats, detectAlertFormat } from "../../../../model/cluster/alert.ts";
 import { flag, objectSchema, readDocument, text } from "../../../../model/parse/schema.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../../../api/call.ts";
 import { buildResponse } from "../../../api/convert/meta.ts";

@@ -1,7 +1,7 @@
-import { asId } from "../../../../base/id.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
 import { getEnforcedMemoryLimit } from "../../../../model/service/unsupported-limits.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { HostUsage, TaskUsage } from "../../../../model/usage/usage.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";
 import { isMonitored } from "../../../api/metrics/services.ts";

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { parseDescription } from "../../../../model/parse/node-message.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { FakeEndpoint } from "../../../api/test/fake-endpoint.ts";
 import { sample } from "../../../api/test/fake-manager.ts";
 import { findProblems } from "../../../problems/problem.ts";

@@ -1,11 +1,11 @@
 import { omit } from "../../../../base/collections.ts";
-import { SkeinError } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import { diskUsageQuery } from "../../../../model/parse/disk-usage.ts";
 import { getEnforcedMemoryLimit } from "../../../../model/service/unsupported-limits.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { NodeDiskUsage } from "../../../../model/usage/disk.ts";
 import type { NodeUsageSummary, TaskUsageSummary } from "../../../../model/usage/usage.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";

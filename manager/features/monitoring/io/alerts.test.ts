@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { FakeManager, sample } from "../../../api/test/fake-manager.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { TestLeader } from "../../../plan/scenario/leader.ts";

@@ -1,13 +1,13 @@
 import { nextBackoffDelay } from "../../../../base/backoff.ts";
 import type { Clock, MonotonicTime } from "../../../../base/clock.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
-import type { AlertId } from "../../../../base/id.ts";
-import { asId } from "../../../../base/id.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import { type Alert, listAlertReceivers, type NotifiedProblem } from "../../../../model/cluster/alert.ts";
 import { getTimeIfClockWasBehind } from "../../../../model/cluster/clock-jump.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import type { AlertId } from "../../../../model/shared/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { findPreview } from "../../../../model/stack/preview.ts";
 import type { Controller, Job } from "../../../io/controller/controller.ts";
 import { isAwaitingTasks } from "../../../problems/task-problem.ts";

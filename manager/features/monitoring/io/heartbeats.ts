@@ -1,6 +1,6 @@
 import { getErrorMessage } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { type Alert, isHeartbeat } from "../../../../model/cluster/alert.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { Controller, Job } from "../../../io/controller/controller.ts";
 import { buildWebhookRequest } from "../alert-message.ts";
 import { findHeartbeatObstacle } from "../heartbeat-obstacle.ts";

@@ -1,8 +1,8 @@
 import { readFile, rm } from "node:fs/promises";
 import type { Instant } from "../../../../base/clock.ts";
-import type { ClusterId } from "../../../../base/id.ts";
 import { replaceFile } from "../../../../base/io/replace-file.ts";
 import { getField } from "../../../../base/json.ts";
+import type { ClusterId } from "../../../../model/shared/id.ts";
 
 /** A quorum loss alert that this manager has sent, and for which it has not yet sent the resolution. */
 export interface SentQuorumAlert {

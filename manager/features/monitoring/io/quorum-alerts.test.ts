@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { asId } from "../../../../base/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { FakeManager, sample } from "../../../api/test/fake-manager.ts";
 import type { MonitorStatus } from "../../../io/monitor.ts";
 import { QuorumAlertFile } from "./quorum-alert-file.ts";

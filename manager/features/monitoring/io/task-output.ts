@@ -1,9 +1,9 @@
-import { isUnhealthyError } from "../../../../base/docker/unhealthy.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
 import { toPrintable } from "../../../../base/printable.ts";
 import { healthOutputQuery } from "../../../../model/parse/node-queries.ts";
 import { failureLogLines } from "../../../../model/shared/failure-log.ts";
+import { asId } from "../../../../model/shared/id.ts";
+import { isUnhealthyError } from "../../../../model/shared/unhealthy.ts";
 import { redactOutput } from "../../../../model/task/redact-output.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { maxSeries, minuteMs, UsageHistory } from "../../../../model/usage/history.ts";
 import { buildUsage } from "../../../../model/usage/track.ts";
 import type { Span } from "../../../../model/usage/usage.ts";

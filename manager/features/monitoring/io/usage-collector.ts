@@ -1,9 +1,9 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Clock, Instant } from "../../../../base/clock.ts";
-import type { NodeId, ServiceId, TaskId } from "../../../../base/id.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
 import type { NodeClient } from "../../../../model/node/query.ts";
 import { currentUsageQuery, usageHistoryQuery } from "../../../../model/parse/node-queries.ts";
+import type { NodeId, ServiceId, TaskId } from "../../../../model/shared/id.ts";
 import { getStepNumber, minuteMs, spans, UsageHistory } from "../../../../model/usage/history.ts";
 import { buildUsage } from "../../../../model/usage/track.ts";
 import type { CurrentUsage, HostUsage, Span, Usage, UsageChart } from "../../../../model/usage/usage.ts";

@@ -1,11 +1,12 @@
 import { once } from "node:events";
-import { badRequest, getErrorMessage, precondition } from "../../../../base/error.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import type { ChangePreview } from "../../../../model/api/volume-responses.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { volumeRemovalQuery } from "../../../../model/parse/volume-removal.ts";
 import { volumeRevertQuery } from "../../../../model/parse/volume-revert.ts";
+import { badRequest, precondition } from "../../../../model/shared/error.ts";
 import { describeReservedCopy } from "../../../../model/shared/reserved-volume.ts";
 import { getReservation } from "../../../../model/volume/copy-state.ts";
 import { exportChannel } from "../../../../model/volume/move-protocol.ts";

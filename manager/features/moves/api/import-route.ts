@@ -1,12 +1,12 @@
 import { once } from "node:events";
 import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
-import { badRequest, getErrorMessage, hasErrorCode, precondition } from "../../../../base/error.ts";
-import { idFromBytes, idLength, type NodeId } from "../../../../base/id.ts";
-import { writeChunks } from "../../../../base/io/blob-channel.ts";
+import { getErrorMessage, hasErrorCode } from "../../../../base/error.ts";
 import { realRandom } from "../../../../base/io/real.ts";
 import { parseStagingName } from "../../../../model/operation/staging.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
+import { badRequest, precondition } from "../../../../model/shared/error.ts";
+import { idFromBytes, idLength, type NodeId } from "../../../../model/shared/id.ts";
 import { isHostPath, normalizePath } from "../../../../model/volume/data-mount.ts";
 import {
   type ImportRequest,
@@ -15,6 +15,7 @@ import {
   volumeArchiveContentType,
 } from "../../../../model/volume/import-protocol.ts";
 import { getKeptVolumeName } from "../../../../model/volume/move-protocol.ts";
+import { writeChunks } from "../../../../proto/blob-channel.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, bufferResponse, type Call, json } from "../../../api/call.ts";
 import { toInternalCall } from "../../../api/forwarding/internal-call.ts";

@@ -1,7 +1,7 @@
-import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { ServiceMove } from "../../../../model/api/volume-responses.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import { getChannelQuery, moveProgressQuery } from "../../../../model/parse/node-queries.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
 import type { MoveCommand } from "../../../../model/volume/move.ts";
 import { moveOperationChannel } from "../../../../model/volume/move-protocol.ts";
 import { findMove, isMoveActive, type MoveSwitch } from "../../../../model/volume/switch.ts";

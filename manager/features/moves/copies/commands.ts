@@ -1,7 +1,7 @@
-import type { NodeId } from "../../../../base/id.ts";
 import type { CoreCommand } from "../../../../model/cluster/command.ts";
 import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import {
   attractsTasks,
   getRetirementTime,

@@ -1,10 +1,10 @@
-import { precondition, type SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { CommandEnvelope, CommandResult } from "../../../../model/cluster/command.ts";
 import { toLossName } from "../../../../model/cluster/loss.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
+import { precondition, type SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { describeReservedCopy } from "../../../../model/shared/reserved-volume.ts";
 import { attractsTasks, getReservation, isDeletedCopy, servesTasks } from "../../../../model/volume/copy-state.ts";
 import { isHostPath } from "../../../../model/volume/data-mount.ts";

@@ -1,6 +1,4 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { precondition, type SkeinError } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { View } from "../../../../model/cluster/view.ts";
@@ -8,6 +6,8 @@ import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
 import { isStopped } from "../../../../model/labels/stopped.ts";
 import { describeConflict, findBlocker } from "../../../../model/operation/overlap.ts";
 import type { RevertRequest } from "../../../../model/parse/volume-revert.ts";
+import { precondition, type SkeinError } from "../../../../model/shared/error.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { servesTasks } from "../../../../model/volume/copy-state.ts";
 import { getRestoredVolume } from "../../../../model/volume/move-protocol.ts";
 import { fromVolumeName, toVolumeName } from "../../../../model/volume/path-name.ts";

@@ -1,12 +1,12 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { omit } from "../../../../base/collections.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import type { NodeQuery } from "../../../../model/node/query.ts";
 import { outsideDataQuery } from "../../../../model/parse/node-queries.ts";
 import { getRequestedService, getServingService, isHeld } from "../../../../model/release/hold.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { findHostObstacle } from "../../../io/volumes/host-checks.ts";
 import { findOutsideDataProblem } from "../../../operations/task-needs.ts";
 import { createPlacementCheck } from "../../../plan/explain.ts";

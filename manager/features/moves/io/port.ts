@@ -1,5 +1,5 @@
-import type { NodeId } from "../../../../base/id.ts";
 import { getChannelQuery } from "../../../../model/parse/node-queries.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { type MoveOperation, moveOperationChannel } from "../../../../model/volume/move-protocol.ts";
 import type { LeaderPort } from "../../../io/controller/controller.ts";
 import { runOperation } from "../../../io/controller/node-operations.ts";

@@ -1,8 +1,6 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
-import type { NodeId, ServiceId } from "../../../../base/id.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
-import { times } from "../../../../base/limit.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import type { NodeQuery } from "../../../../model/node/query.ts";
 import { parseFingerprints, parseSourceReport, parseStrings } from "../../../../model/parse/move-message.ts";
@@ -11,6 +9,8 @@ import { fingerprintsQuery, moveProgressQuery } from "../../../../model/parse/no
 import { getServingService } from "../../../../model/release/hold.ts";
 import { getStopGraceMs } from "../../../../model/service/data-priority.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import type { NodeId, ServiceId } from "../../../../model/shared/id.ts";
+import { times } from "../../../../model/shared/limit.ts";
 import { getOldCopy } from "../../../../model/volume/copy-state.ts";
 import type { MoveStep } from "../../../../model/volume/move.ts";
 import type { ExistingVolumes, SourceReport, VolumesQuery } from "../../../../model/volume/move-protocol.ts";

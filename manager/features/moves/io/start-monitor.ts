@@ -1,5 +1,5 @@
-import type { ServiceId } from "../../../../base/id.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
+import type { ServiceId } from "../../../../model/shared/id.ts";
 import type { MoveStep } from "../../../../model/volume/move.ts";
 import { findMove } from "../../../../model/volume/switch.ts";
 import type { LeaderPort } from "../../../io/controller/controller.ts";

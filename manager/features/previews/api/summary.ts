@@ -1,8 +1,8 @@
 import type { Instant } from "../../../../base/clock.ts";
-import { SkeinError } from "../../../../base/error.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { getRouteUrls } from "../../../../model/http/route-url.ts";
 import { getStackName } from "../../../../model/image/lookup.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type { Preview, PreviewSummary } from "../../../../model/stack/preview.ts";
 import type { ReadBackend } from "../../../api/backend.ts";
 import { type ApiResponse, type Call, json } from "../../../api/call.ts";

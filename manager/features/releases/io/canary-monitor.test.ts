@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import type { TaskTraffic } from "../../../../model/http/node-status.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { isAvailable } from "../../../../model/task/task.ts";
 import { VirtualLeader } from "../../../io/controller/test/virtual-leader.ts";
 import { computeItems } from "../../../plan/scenario/items.ts";

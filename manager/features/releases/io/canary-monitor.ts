@@ -1,5 +1,4 @@
 import type { Instant } from "../../../../base/clock.ts";
-import type { NodeId, ServiceId } from "../../../../base/id.ts";
 import { listIngressNodes } from "../../../../model/http/ingress-node.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import { getHostname } from "../../../../model/node/description.ts";
@@ -14,6 +13,7 @@ import {
   isHeld,
 } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import type { NodeId, ServiceId } from "../../../../model/shared/id.ts";
 import { isAvailable, isDesiredAlive, type Task } from "../../../../model/task/task.ts";
 import { type Controller, type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";
 import { type CanaryTraffic, evaluateCanary } from "../canary-decision.ts";

@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { asString, getField } from "../../../../base/json.ts";
-import { times } from "../../../../base/limit.ts";
+import { times } from "../../../../model/shared/limit.ts";
 import type { TerminalSize } from "../../../../model/shared/run-protocol.ts";
 import { readBody } from "../../../api/call.ts";
 import type { Engine } from "../../../api/engine/engine.ts";

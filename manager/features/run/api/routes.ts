@@ -1,10 +1,10 @@
-import { badRequest, SkeinError } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { findBlocker } from "../../../../model/operation/overlap.ts";
 import { runRequestSchema } from "../../../../model/parse/run-request.ts";
 import { readDocument } from "../../../../model/parse/schema.ts";
 import { type RunRequest, runLeaseMs, type TaskRun } from "../../../../model/run/run.ts";
+import { badRequest, SkeinError } from "../../../../model/shared/error.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { getRun, isCommand } from "../../../../model/task/role.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import type { ManagerBackend, ReadBackend } from "../../../api/backend.ts";

@@ -1,9 +1,10 @@
 import { once } from "node:events";
 import { Duplex, PassThrough } from "node:stream";
-import { badRequest, getErrorMessage, SkeinError } from "../../../../base/error.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { wait } from "../../../../base/io/wait.ts";
 import { count, objectSchema, readDocument } from "../../../../model/parse/schema.ts";
 import { runLeaseMs } from "../../../../model/run/run.ts";
+import { badRequest, SkeinError } from "../../../../model/shared/error.ts";
 import {
   createFrameDecoder,
   encodeFrame,

@@ -1,5 +1,5 @@
-import { badRequest, SkeinError } from "../../../../base/error.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
+import { badRequest, SkeinError } from "../../../../model/shared/error.ts";
 import { type StackActionKind, stackActionKinds } from "../../../../model/stack/action.ts";
 import type { Call } from "../../../api/call.ts";
 import { getIdParameter, respondWithWarningList } from "../../../api/command-route.ts";

@@ -1,9 +1,9 @@
-import { precondition } from "../../../../base/error.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { dependsOnLabel } from "../../../../model/labels/stack.ts";
 import { getStopCause, isStopped } from "../../../../model/labels/stopped.ts";
 import { isHeld } from "../../../../model/release/hold.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
+import { precondition } from "../../../../model/shared/error.ts";
 import type { ActionTarget, StackActionKind } from "../../../../model/stack/action.ts";
 import { isRunning } from "../../../../model/task/task.ts";
 import { evaluateReplicas } from "../../../plan/rollout/health.ts";

@@ -1,7 +1,7 @@
-import { SkeinError } from "../../../../base/error.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type { StackAction, StackActionKind } from "../../../../model/stack/action.ts";
 import { requireRow } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";

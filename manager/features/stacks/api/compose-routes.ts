@@ -1,5 +1,3 @@
-import { precondition, SkeinError } from "../../../../base/error.ts";
-import { asId, type NodeId } from "../../../../base/id.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
@@ -8,6 +6,8 @@ import type { NodeQuery } from "../../../../model/node/query.ts";
 import { cleanUpQuery, composeProjectsQuery, composeVolumesQuery } from "../../../../model/parse/node-queries.ts";
 import { listActiveSpecs } from "../../../../model/release/hold.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../../model/shared/id.ts";
 import type { ComposeProjectSummary, StackComposeStatus, StackDeployRequest } from "../../../../model/stack/api.ts";
 import { type ComposeProject, isAdopting, isProjectRunning } from "../../../../model/stack/compose-takeover.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";

@@ -1,11 +1,11 @@
 import { assertPresent } from "../../../../base/assert.ts";
-import { invalid, SkeinError } from "../../../../base/error.ts";
 import { runInSlices } from "../../../../base/io/slices.ts";
 import { mapPausably, type Pausable, stopOnAbort } from "../../../../base/pausable.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { readDocument } from "../../../../model/parse/schema.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { invalid, SkeinError } from "../../../../model/shared/error.ts";
 import { splitPreviewStack } from "../../../../model/shared/preview.ts";
 import type {
   StackDeployResponse,

@@ -1,7 +1,7 @@
-import { badRequest, SkeinError } from "../../../../base/error.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
+import { badRequest, SkeinError } from "../../../../model/shared/error.ts";
 import type {
   StackRevisionDetails,
   StackRevisionSpecs,

@@ -1,5 +1,4 @@
 import { assertPresent } from "../../../../base/assert.ts";
-import { invalid } from "../../../../base/error.ts";
 import { asObject, asString } from "../../../../base/json.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
@@ -19,6 +18,7 @@ import {
 import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../../../model/parse/secret-spec.ts";
 import { parseServiceSpec } from "../../../../model/parse/service-spec.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { invalid } from "../../../../model/shared/error.ts";
 import {
   messageLengthMax,
   type StackContent,

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { totalmem } from "node:os";
 import { sum } from "../../../../base/collections.ts";
-import { SkeinError } from "../../../../base/error.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import { splitPreviewStack } from "../../../../model/shared/preview.ts";
 import type { ComponentPort } from "../../../api/backend.ts";
 

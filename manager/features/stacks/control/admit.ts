@@ -1,8 +1,8 @@
-import { limits } from "../../../../base/limit.ts";
 import type { Pausable } from "../../../../base/pausable.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import { limits } from "../../../../model/shared/limit.ts";
 import type { StackDeployResponse, StackObjectChange } from "../../../../model/stack/api.ts";
 import {
   findUnfinishedRevision,

@@ -1,10 +1,10 @@
-import { SkeinError } from "../../../../base/error.ts";
-import { limits } from "../../../../base/limit.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { describeIsolatedService } from "../../../../model/node/isolation.ts";
 import { withoutRetryHint, withUpdateStatus } from "../../../../model/release/transitions.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import { describeDownNodes } from "../../../../model/shared/down-nodes.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { limits } from "../../../../model/shared/limit.ts";
 import type { Context } from "../../../control/context.ts";
 import { evaluateHealth, type Health } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";

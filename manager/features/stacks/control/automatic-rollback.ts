@@ -1,5 +1,5 @@
-import { SkeinError } from "../../../../base/error.ts";
 import type { Pausable } from "../../../../base/pausable.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { type Deploy, findPrevious, findStackService, getSpec, listDeploys, listWrittenNames } from "../history.ts";

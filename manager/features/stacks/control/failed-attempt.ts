@@ -1,7 +1,7 @@
 import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
-import { precondition } from "../../../../base/error.ts";
 import type { View } from "../../../../model/cluster/view.ts";
+import { precondition } from "../../../../model/shared/error.ts";
 import { formatRollbackCommand } from "../../../../model/shared/kept-services.ts";
 import type { Draft } from "../../../store/draft.ts";
 import type { Deploy } from "../history.ts";

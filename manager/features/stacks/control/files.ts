@@ -1,5 +1,3 @@
-import { invalid } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
 import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { getOwner } from "../../../../model/cluster/nested-stacks.ts";
 import { listRouteReferences } from "../../../../model/http/claims.ts";
@@ -8,6 +6,8 @@ import { validateSecretOrConfigSpec } from "../../../../model/parse/secret-spec.
 import type { Config, Secret, SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import { invalid } from "../../../../model/shared/error.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { StackObjectChange } from "../../../../model/stack/api.ts";
 import {
   fileKinds,

@@ -1,9 +1,9 @@
-import { invalid } from "../../../../base/error.ts";
 import { getAuthServiceState } from "../../../../model/http/auth-service.ts";
 import { getRouteLabel } from "../../../../model/http/route.ts";
 import { describeMissingAuthRoute } from "../../../../model/http/route-options.ts";
 import { getServiceSettings } from "../../../../model/labels/settings.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { invalid } from "../../../../model/shared/error.ts";
 import type { Draft } from "../../../store/draft.ts";
 
 /** Throws if a new `forward-auth` value has no target after the last step. Each single step tolerates that. */

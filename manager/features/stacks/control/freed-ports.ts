@@ -1,7 +1,7 @@
 import { getRequestedService, isHeld } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
 import type { PortConfig } from "../../../../model/service/spec.ts";
-import type { DeployStep } from "../../../../model/stack/order.ts";
+import type { DeployStep } from "../../../../model/stack/deploy-step.ts";
 import type { Draft } from "../../../store/draft.ts";
 
 /* Only the planner releases a port that a service no longer publishes. A later step may give it to another service. */

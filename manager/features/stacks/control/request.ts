@@ -1,11 +1,11 @@
 import { assertPresent } from "../../../../base/assert.ts";
-import { SkeinError } from "../../../../base/error.ts";
 import type { Pausable } from "../../../../base/pausable.ts";
 import type { Command, CommandEnvelope, CommandResult } from "../../../../model/cluster/command.ts";
 import type { Loss } from "../../../../model/cluster/loss.ts";
 import type { NetworkSpec } from "../../../../model/network/network.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type { ComposeTakeover } from "../../../../model/stack/compose-takeover.ts";
 import type { PreviewOptions } from "../../../../model/stack/preview.ts";
 import type { PlannedService, StackPlan } from "../../../../model/stack/stack.ts";

@@ -1,11 +1,11 @@
-import { SkeinError } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { getIngressSecretNames } from "../../../../model/http/ingress.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { tolerateInvalidSpec } from "../../../../model/service/invalid-spec.ts";
 import { listRevisions } from "../../../../model/service/revision.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { StackObjectChange } from "../../../../model/stack/api.ts";
 import { fileKinds } from "../../../../model/stack/file-versions.ts";
 import type { StackPlan, StackRevision } from "../../../../model/stack/stack.ts";

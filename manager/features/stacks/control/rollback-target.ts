@@ -1,6 +1,6 @@
-import { precondition, SkeinError } from "../../../../base/error.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { isDatabaseService } from "../../../../model/service/database-service.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
 import { formatRollbackCommand } from "../../../../model/shared/kept-services.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 import {

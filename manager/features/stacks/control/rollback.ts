@@ -1,9 +1,9 @@
-import { precondition, SkeinError } from "../../../../base/error.ts";
 import { mapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { isStopped, withStoppedLabel } from "../../../../model/labels/stopped.ts";
 import { releaseLabels } from "../../../../model/release/release-command.ts";
 import { hasSameContainer } from "../../../../model/release/transitions.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { precondition, SkeinError } from "../../../../model/shared/error.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { findReferencedSecretOrConfig } from "../../../store/routes.ts";

@@ -1,8 +1,8 @@
-import { invalid } from "../../../../base/error.ts";
 import type { Pausable } from "../../../../base/pausable.ts";
 import { getRouteLabel } from "../../../../model/http/route.ts";
 import { isProtected, listLabeledRoutes } from "../../../../model/http/serving-route.ts";
 import type { SharedSpec } from "../../../../model/service/service.ts";
+import { invalid } from "../../../../model/shared/error.ts";
 import { listRouteConflicts } from "../../../store/routes.ts";
 import type { Transition } from "../warnings/transition.ts";
 

@@ -1,6 +1,5 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import type { Instant } from "../../../../base/clock.ts";
-import { invalid, precondition } from "../../../../base/error.ts";
 import type { Labels } from "../../../../model/cluster/meta.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { parseAutoscale, withReplicas } from "../../../../model/labels/features/autoscaling.ts";
@@ -10,6 +9,7 @@ import { type keepSettings, listSecretNames } from "../../../../model/service/ke
 import { listRevisions } from "../../../../model/service/revision.ts";
 import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { invalid, precondition } from "../../../../model/shared/error.ts";
 import { listDataSources, type NamedLabels } from "../../../../model/stack/spec.ts";
 import type { PlannedService } from "../../../../model/stack/stack.ts";
 import type { IndexedView } from "../../../store/reads.ts";

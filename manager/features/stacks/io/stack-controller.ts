@@ -1,9 +1,9 @@
 import { never } from "../../../../base/clock.ts";
-import { SkeinError } from "../../../../base/error.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import type { ConfiguredService, Service } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import { findUnfinishedRevision, type Stack } from "../../../../model/stack/stack.ts";
 import type { Task } from "../../../../model/task/task.ts";
 import { type Controller, createFailingJob, type Job, type LeaderPort } from "../../../io/controller/controller.ts";

@@ -1,9 +1,9 @@
 import { never } from "../../../../base/clock.ts";
-import { asId } from "../../../../base/id.ts";
 import { isGlobal } from "../../../../model/cluster/replica.ts";
 import { isDataShareable } from "../../../../model/labels/volume-sharing.ts";
 import { composeTakeoverQuery } from "../../../../model/parse/node-queries.ts";
 import { getAuthForImage } from "../../../../model/service/registry-auth.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import {
   type ComposeTakeover,
   isProjectRunning,

@@ -1,11 +1,11 @@
 import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
-import { precondition } from "../../../../base/error.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { dependsOnLabel } from "../../../../model/labels/stack.ts";
 import { takeoverLabel } from "../../../../model/labels/takeover.ts";
 import { getNodeName } from "../../../../model/node/description.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { precondition } from "../../../../model/shared/error.ts";
 import {
   type ComposeProject,
   type ComposeTakeover,

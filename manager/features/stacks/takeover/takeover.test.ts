@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../../../base/assert.ts";
-import { SkeinError } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { ComposeProject, ComposeTakeover } from "../../../../model/stack/compose-takeover.ts";
 import { createDraft } from "../../../store/draft.ts";
 import { cancelUnfinishedRevisions } from "../control/submit.ts";

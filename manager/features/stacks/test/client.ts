@@ -1,5 +1,4 @@
 import { assertPresent } from "../../../../base/assert.ts";
-import { SkeinError } from "../../../../base/error.ts";
 import type { Caller } from "../../../../model/cluster/access.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
@@ -7,6 +6,7 @@ import type { NodeClient } from "../../../../model/node/query.ts";
 import { imageLabel } from "../../../../model/service/compose-origin.ts";
 import type { SecretOrConfigSpec } from "../../../../model/service/secret.ts";
 import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type {
   StackDeployRequest,
   StackDeployResponse,

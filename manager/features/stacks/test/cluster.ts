@@ -1,7 +1,7 @@
 import { assert, assertPresent } from "../../../../base/assert.ts";
-import { asId } from "../../../../base/id.ts";
 import { getRequestedService } from "../../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { StackDeployRequest, StackDeployResponse } from "../../../../model/stack/api.ts";
 import {
   isAssigned,

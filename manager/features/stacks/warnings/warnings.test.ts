@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { asId } from "../../../../base/id.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import type { StackDeployRequest, StackDeployResponse, StackRevisionSpecs } from "../../../../model/stack/api.ts";
 import { joinCommand } from "../../../plan/scenario/leader.ts";
 import { deployer, StackClient, type StackFile } from "../test/client.ts";

@@ -1,7 +1,7 @@
-import { asId, type NodeId } from "../../../../base/id.ts";
 import { withTimeout } from "../../../../base/io/with-timeout.ts";
 import type { StandbyCopy } from "../../../../model/api/standby-responses.ts";
 import { standbyStorageQuery, volumeUsageQuery } from "../../../../model/parse/node-queries.ts";
+import { asId, type NodeId } from "../../../../model/shared/id.ts";
 import { getStorageName } from "../../../../model/shared/standby-storage.ts";
 import { findService, listStandbyCopies } from "../../../../model/volume/standby.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";

@@ -1,9 +1,10 @@
 import { formatAge } from "../../../../base/duration.ts";
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import { asId } from "../../../../base/id.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import type { FailoverStarted, ServiceFailover } from "../../../../model/api/volume-responses.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { listFailovers } from "../../../../model/volume/switch.ts";
 import { authorizeEarly } from "../../../api/authz/cluster-view.ts";
 import type { ManagerBackend } from "../../../api/backend.ts";

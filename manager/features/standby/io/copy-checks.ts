@@ -1,8 +1,8 @@
-import type { NodeId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { NodeQuery } from "../../../../model/node/query.ts";
 import { standbyCopyQuery, standbyStorageQuery } from "../../../../model/parse/node-queries.ts";
 import { isSame } from "../../../../model/service/spec-equality.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { getStandbyState } from "../../../../model/volume/copy-state.ts";
 import { isComplete } from "../../../../model/volume/standby.ts";
 import { type Job, type LeaderPort, runWithTimeout } from "../../../io/controller/controller.ts";

@@ -1,12 +1,12 @@
 import { type Instant, never } from "../../../../base/clock.ts";
 import { getMinimum } from "../../../../base/collections.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { volumeId } from "../../../../model/cluster/volume.ts";
 import { getStandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { sanitizeText } from "../../../../model/parse/node-message.ts";
 import { parseInstallReport } from "../../../../model/parse/standby-message.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { getOldCopy, getReservation, getStandbyState } from "../../../../model/volume/copy-state.ts";
 import { findService, isComplete, isKeptForUser, type Standby } from "../../../../model/volume/standby.ts";
 import { type FailoverSwitch, findSwitch, isFailoverInPlace } from "../../../../model/volume/switch.ts";

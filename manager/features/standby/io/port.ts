@@ -1,4 +1,4 @@
-import type { NodeId } from "../../../../base/id.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { Standby } from "../../../../model/volume/standby.ts";
 import {
   type StandbyOperation,

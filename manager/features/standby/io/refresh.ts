@@ -1,7 +1,6 @@
 import { assertPresent } from "../../../../base/assert.ts";
 import { omit } from "../../../../base/collections.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import type { StandbyPolicy } from "../../../../model/labels/features/standby.ts";
 import { pullLabel } from "../../../../model/labels/service.ts";
@@ -17,6 +16,7 @@ import {
 } from "../../../../model/parse/standby-message.ts";
 import { getServingService } from "../../../../model/release/hold.ts";
 import type { Service } from "../../../../model/service/service.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import { getStandbyState } from "../../../../model/volume/copy-state.ts";
 import {
   findService,

@@ -1,4 +1,4 @@
-import { asId, type NodeId } from "../../../../base/id.ts";
+import { asId, type NodeId } from "../../../../model/shared/id.ts";
 import { type Controller, type LeaderPort, planLazily } from "../../../io/controller/controller.ts";
 import type { IndexedView } from "../../../store/reads.ts";
 

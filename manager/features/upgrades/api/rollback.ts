@@ -1,8 +1,8 @@
-import { precondition } from "../../../../base/error.ts";
 import type { RollbackPlan } from "../../../../model/api/rollback-plan.ts";
 import { stateFormat } from "../../../../model/cluster/cluster.ts";
 import { getHostname } from "../../../../model/node/description.ts";
 import { hasOlderVersion } from "../../../../model/node/version.ts";
+import { precondition } from "../../../../model/shared/error.ts";
 import { type ApiResponse, json } from "../../../api/call.ts";
 import { formatRfc3339 } from "../../../api/convert/meta.ts";
 import type { LocalContext } from "../../../api/local-route.ts";

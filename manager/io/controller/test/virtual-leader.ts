@@ -1,6 +1,6 @@
-import { asId, type NodeId } from "../../../../base/id.ts";
 import { realRandom } from "../../../../base/io/real.ts";
 import type { NodeClient } from "../../../../model/node/query.ts";
+import { asId, type NodeId } from "../../../../model/shared/id.ts";
 import type { TestLeader } from "../../../plan/scenario/leader.ts";
 import { captureSnapshot } from "../../../store/snapshot.ts";
 import type { Controller, LeaderPort } from "../controller.ts";

@@ -1,6 +1,6 @@
-import { asId } from "../../../../base/id.ts";
 import type { Command } from "../../../../model/cluster/command.ts";
 import { defaultSwarmSpec } from "../../../../model/parse/swarm-spec.ts";
+import { asId } from "../../../../model/shared/id.ts";
 import { OutcomeUnknownError } from "../../../../raft/io/errors.ts";
 import { Store } from "../../store.ts";
 

@@ -3,11 +3,11 @@ import { glob, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Instant } from "../../../../base/clock.ts";
 import { sum } from "../../../../base/collections.ts";
-import { precondition } from "../../../../base/error.ts";
 import { KeyedQueue } from "../../../../base/io/keyed-queue.ts";
 import { ignoreMissingFile } from "../../../../base/io/missing-file.ts";
 import { replaceFile } from "../../../../base/io/replace-file.ts";
 import type { RepositoryAccess } from "../../../../model/backup/target.ts";
+import { precondition } from "../../../../model/shared/error.ts";
 import { stagingLabel } from "../../../../model/volume/move-protocol.ts";
 import {
   findExcessPoint,

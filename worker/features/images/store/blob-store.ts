@@ -1,11 +1,12 @@
 import { createHash, randomUUID } from "node:crypto";
 import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { getErrorMessage, hasErrorCode, invalid, SkeinError } from "../../../../base/error.ts";
+import { getErrorMessage, hasErrorCode } from "../../../../base/error.ts";
 import { createDurableDirectory, syncDirectory } from "../../../../base/io/durable-directory.ts";
 import { ignoreMissingFile } from "../../../../base/io/missing-file.ts";
 import { countStreamedBytes } from "../../../../base/io/streamed-bytes.ts";
 import { isDigest } from "../../../../model/image/image.ts";
+import { invalid, SkeinError } from "../../../../model/shared/error.ts";
 import { getDiskSpace, isExhausted } from "../../../io/host/disk-space.ts";
 
 export interface StoredBlob {

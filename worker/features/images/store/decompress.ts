@@ -1,6 +1,6 @@
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createZstdDecompress } from "node:zlib";
-import { writeChunks } from "../../../../base/io/blob-channel.ts";
+import { writeChunks } from "../../../../proto/blob-channel.ts";
 
 type DataHandler = (chunk: Buffer) => void | Promise<void>;
 

@@ -2,11 +2,11 @@ import type { Duplex } from "node:stream";
 import { backoffDelay } from "../../../../base/backoff.ts";
 import { formatWaitTime } from "../../../../base/duration.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
-import type { NodeId } from "../../../../base/id.ts";
 import { abortable } from "../../../../base/io/abortable.ts";
 import { wait } from "../../../../base/io/wait.ts";
 import type { ImageItem } from "../../../../model/image/items.ts";
 import type { GetBlobRequest } from "../../../../model/image/node-protocol.ts";
+import type { NodeId } from "../../../../model/shared/id.ts";
 import type { Log } from "../../../io/log.ts";
 import {
   BlobMismatchError,

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { getErrorMessage } from "../../../../base/error.ts";
-import { writeChunks } from "../../../../base/io/blob-channel.ts";
 import type { BlobDescriptor } from "../../../../model/image/image.ts";
+import { writeChunks } from "../../../../proto/blob-channel.ts";
 import { parseRange, RegistryError, resolveRequest, type ServedImage } from "./registry-request.ts";
 
 /** The image that a token grants access to. */

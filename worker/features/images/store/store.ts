@@ -1,14 +1,15 @@
 import { addAbortSignal, PassThrough } from "node:stream";
 import type { Clock, MonotonicTime } from "../../../../base/clock.ts";
-import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
-import { copyChunks } from "../../../../base/io/blob-channel.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { CoalescedJob } from "../../../../base/io/coalesced-job.ts";
 import type { BlobDescriptor } from "../../../../model/image/image.ts";
 import type { ImageItem } from "../../../../model/image/items.ts";
 import { blobDownloadChannel, blobUploadChannel } from "../../../../model/image/node-protocol.ts";
 import type { Topics } from "../../../../model/node/query.ts";
 import { imageStoreQuery } from "../../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../../model/shared/error.ts";
 import type { Assignments } from "../../../../model/task/assignment.ts";
+import { copyChunks } from "../../../../proto/blob-channel.ts";
 import type { Log } from "../../../io/log.ts";
 import type { ChannelHandlers, ChannelOpener } from "../../../io/session/channels.ts";
 import { BlobStore, type BlobStoreOptions } from "./blob-store.ts";

@@ -1,14 +1,15 @@
 import { createHash } from "node:crypto";
 import { addAbortSignal, type Duplex, PassThrough, type Readable } from "node:stream";
 import { createGzip } from "node:zlib";
-import { getErrorMessage, invalid, SkeinError } from "../../../../base/error.ts";
-import { type BlobReceipt, copyChunks, writeChunks } from "../../../../base/io/blob-channel.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { countStreamedBytes } from "../../../../base/io/streamed-bytes.ts";
 import { isDigest } from "../../../../model/image/image.ts";
+import { invalid, SkeinError } from "../../../../model/shared/error.ts";
+import { type BlobReceipt, copyChunks, writeChunks } from "../../../../proto/blob-channel.ts";
 import type { BlobStore, StoredBlob } from "./blob-store.ts";
 import { type Compression, compressions } from "./decompress.ts";
 
-/* The server side of the blob transfer channels. See base/io/blob-channel.ts for the wire format. */
+/* The server side of the blob transfer channels. See proto/blob-channel.ts for the wire format. */
 
 const magicBytes = 4;
 

@@ -1,8 +1,9 @@
 import { mkdir, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { isEngineError } from "../../../../base/docker/error.ts";
-import { getErrorMessage, precondition } from "../../../../base/error.ts";
+import { getErrorMessage } from "../../../../base/error.ts";
 import { KeyedQueue } from "../../../../base/io/keyed-queue.ts";
+import { precondition } from "../../../../model/shared/error.ts";
 import type { Engine } from "../../../engine/engine.ts";
 import { findMountPoint } from "../../../engine/volumes/mount-point.ts";
 import { DiskBudget } from "../disk-budget.ts";

@@ -1,8 +1,8 @@
 import { mkdir, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { omit } from "../../../../base/collections.ts";
-import { precondition } from "../../../../base/error.ts";
 import type { Labels } from "../../../../model/cluster/meta.ts";
+import { precondition } from "../../../../model/shared/error.ts";
 import { isHostPath, isWithin } from "../../../../model/volume/data-mount.ts";
 import { movedByLabel } from "../../../../model/volume/move-protocol.ts";
 import type { Engine } from "../../../engine/engine.ts";

@@ -1,6 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { omit } from "../../../../base/collections.ts";
-import { precondition } from "../../../../base/error.ts";
+import { precondition } from "../../../../model/shared/error.ts";
 import { isHostPath } from "../../../../model/volume/data-mount.ts";
 import {
   type ExistingVolumes,

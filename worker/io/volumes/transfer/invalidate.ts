@@ -1,6 +1,6 @@
 import { lstat, lutimes, realpath, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
-import { precondition } from "../../../../base/error.ts";
+import { precondition } from "../../../../model/shared/error.ts";
 import { pathEncoding } from "../file-list.ts";
 import type { VolumeDirectory } from "../local-directory.ts";
 

@@ -1,4 +1,4 @@
-import { limits } from "../../../../../base/limit.ts";
+import { limits } from "../../../../../model/shared/limit.ts";
 import { formatBytes, quoteShellArgument } from "../format.ts";
 import type { FileKind } from "./usage.ts";
 

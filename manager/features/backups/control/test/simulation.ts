@@ -1,13 +1,13 @@
 import { assert, assertPresent } from "../../../../../base/assert.ts";
 import { never } from "../../../../../base/clock.ts";
-import { SkeinError } from "../../../../../base/error.ts";
-import { asId, type NodeId } from "../../../../../base/id.ts";
 import type { BackupJobItem } from "../../../../../model/backup/job.ts";
 import type { BackupRun } from "../../../../../model/backup/run.ts";
 import { findBackups, type StoredBackup } from "../../../../../model/backup/stored-backup.ts";
 import type { Command, CommandResult } from "../../../../../model/cluster/command.ts";
 import { getRequestedService } from "../../../../../model/release/hold.ts";
 import type { Service } from "../../../../../model/service/service.ts";
+import { SkeinError } from "../../../../../model/shared/error.ts";
+import { asId, type NodeId } from "../../../../../model/shared/id.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task, type TaskState } from "../../../../../model/task/task.ts";
 import { SimulatedNode, SimulatedTarget } from "../../../../../test/model/storage/simulated-node.ts";
 import { Assigner } from "../../../../assign/assigner.ts";

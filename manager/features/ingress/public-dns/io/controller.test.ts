@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import { asId } from "../../../../../base/id.ts";
 import { abortable } from "../../../../../base/io/abortable.ts";
 import { parseNodeSpec } from "../../../../../model/parse/node-spec.ts";
+import { asId } from "../../../../../model/shared/id.ts";
 import { toPublicIngress } from "../../../../authz/rbac/redact-ingress.ts";
 import { restoreOnNewManager } from "../../../../control/test/restore.ts";
 import { VirtualLeader } from "../../../../io/controller/test/virtual-leader.ts";

@@ -6,10 +6,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Duplex, Readable } from "node:stream";
 import { assertPresent } from "../../../../../base/assert.ts";
-import { SkeinError } from "../../../../../base/error.ts";
-import { asId } from "../../../../../base/id.ts";
-import { type BlobReceipt, sendBlob } from "../../../../../base/io/blob-channel.ts";
-import { ChannelStream } from "../../../../../base/io/channel-stream.ts";
 import { type BlobDescriptor, mediaTypes } from "../../../../../model/image/image.ts";
 import type { ImageItem } from "../../../../../model/image/items.ts";
 import {
@@ -20,7 +16,11 @@ import {
 } from "../../../../../model/image/node-protocol.ts";
 import type { ChannelRequest } from "../../../../../model/node/channel.ts";
 import { imageStoreQuery } from "../../../../../model/parse/node-queries.ts";
+import { SkeinError } from "../../../../../model/shared/error.ts";
+import { asId } from "../../../../../model/shared/id.ts";
 import { type AssignmentItem, getItemKey, type SelfItem } from "../../../../../model/task/assignment.ts";
+import { type BlobReceipt, sendBlob } from "../../../../../proto/blob-channel.ts";
+import { ChannelStream } from "../../../../../proto/channel-stream.ts";
 import { MemoryEngine } from "../../../../engine/test/memory.ts";
 import { ImageManager, type PullStatus } from "../../../../io/images/manager.ts";
 import type { ChannelHandlers } from "../../../../io/session/channels.ts";

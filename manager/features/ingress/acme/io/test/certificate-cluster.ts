@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { asId, type NodeId } from "../../../../../../base/id.ts";
 import { realClock, realRandom } from "../../../../../../base/io/real.ts";
 import { wait } from "../../../../../../base/io/wait.ts";
 import type { Command } from "../../../../../../model/cluster/command.ts";
@@ -9,6 +8,7 @@ import type { Change } from "../../../../../../model/cluster/view.ts";
 import type { SiteCertificate } from "../../../../../../model/http/certificate.ts";
 import type { IngressUpdate } from "../../../../../../model/http/ingress.ts";
 import { parseServiceSpec } from "../../../../../../model/parse/service-spec.ts";
+import { asId, type NodeId } from "../../../../../../model/shared/id.ts";
 import { execute } from "../../../../../control/control.ts";
 import { managerFeatures } from "../../../../../control/test/features.ts";
 import type { ControllerClock, LeaderPort, Planner } from "../../../../../io/controller/controller.ts";

@@ -1,8 +1,8 @@
 import { assertPresent } from "../../../../../../base/assert.ts";
-import { asId } from "../../../../../../base/id.ts";
 import type { IngressUpdateRequest } from "../../../../../../model/http/ingress.ts";
 import type { Node, NodeDescription, NodeSpec } from "../../../../../../model/node/node.ts";
 import { parseIngressUpdate } from "../../../../../../model/parse/ingress-update.ts";
+import { asId } from "../../../../../../model/shared/id.ts";
 import { joinCommand } from "../../../../../plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../../../../plan/scenario/runner.ts";
 

@@ -1,5 +1,5 @@
-import { invalid } from "../../base/error.ts";
-import type { Pausable } from "../../base/pausable.ts";
+import type { Pausable } from "../../../../base/pausable.ts";
+import { invalid } from "../../../../model/shared/error.ts";
 
 /** The state that a dependency must reach. A service that is running has also finished its release command. */
 type Condition = "running" | "released";

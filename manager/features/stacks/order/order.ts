@@ -1,31 +1,18 @@
-import { omit } from "../../base/collections.ts";
-import { precondition } from "../../base/error.ts";
-import { filterPausably, flatMapPausably, type Pausable } from "../../base/pausable.ts";
-import { proxyPorts } from "../http/claims.ts";
-import { isReservation } from "../http/reservation.ts";
-import { isHttpLabel, parseStoredRoutes } from "../http/route.ts";
-import { withStoppedLabel } from "../labels/stopped.ts";
-import type { ServiceSpec } from "../service/spec.ts";
+import { omit } from "../../../../base/collections.ts";
+import { filterPausably, flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
+import { proxyPorts } from "../../../../model/http/claims.ts";
+import { isReservation } from "../../../../model/http/reservation.ts";
+import { isHttpLabel, parseStoredRoutes } from "../../../../model/http/route.ts";
+import { withStoppedLabel } from "../../../../model/labels/stopped.ts";
+import type { ServiceSpec } from "../../../../model/service/spec.ts";
+import { precondition } from "../../../../model/shared/error.ts";
+import type { DeployStep } from "../../../../model/stack/deploy-step.ts";
+import { sortForRemoval } from "../../../../model/stack/removal-order.ts";
+import { listReservations, type ReservationSpec } from "../../../../model/stack/route-reservations.ts";
+import { listAuthServices, listDataSources, type OrderedSpec } from "../../../../model/stack/spec.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 import { addReleaseDependencies } from "./release-order.ts";
-import { sortForRemoval } from "./removal-order.ts";
 import { type Handover, listHandovers } from "./route-handover.ts";
-import { listReservations, type ReservationSpec } from "./route-reservations.ts";
-import { listAuthServices, listDataSources, type OrderedSpec } from "./spec.ts";
-
-export type DeployStep =
-  /**
-   * - `write`: create or update the service.
-   * - `reserve`: the same for an entry of `DeployOrder.reservations`.
-   * - `stop`: free the service's ports, volumes and resources for a successor, but keep its routes.
-   */
-  | { readonly kind: "write" | "reserve" | "stop" | "remove"; readonly name: string }
-  /** Wait until `running` have converged, without a monitor period, and the release commands of `released` have succeeded. */
-  | { readonly kind: "wait"; readonly running: readonly string[]; readonly released: readonly string[] }
-  /** Wait until all written services have converged, and have passed their monitor period. */
-  | { readonly kind: "verify" }
-  /** Remove the services that `listUnusedReservations` returns. */
-  | { readonly kind: "unreserve" };
 
 export interface OrderInput {
   readonly stack: string;

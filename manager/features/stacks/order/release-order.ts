@@ -1,7 +1,7 @@
-import { filterPausably, type Pausable } from "../../base/pausable.ts";
-import { releaseLabels } from "../release/release-command.ts";
+import { filterPausably, type Pausable } from "../../../../base/pausable.ts";
+import { releaseLabels } from "../../../../model/release/release-command.ts";
+import type { OrderedSpec } from "../../../../model/stack/spec.ts";
 import type { DependencyGraph } from "./dependency-graph.ts";
-import type { OrderedSpec } from "./spec.ts";
 
 interface ReleaseInput {
   readonly stack: string;

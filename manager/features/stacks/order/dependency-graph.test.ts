@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
-import { complete } from "../../base/pausable.ts";
+import { complete } from "../../../../base/pausable.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 
 const names = [..."abcdefg"];

@@ -1,7 +1,8 @@
 import type { Socket } from "node:net";
-import { getErrorMessage, SkeinError } from "../error.ts";
-import { limits } from "../limit.ts";
-import { toPrintable } from "../printable.ts";
+import { getErrorMessage } from "../base/error.ts";
+import { toPrintable } from "../base/printable.ts";
+import { SkeinError } from "../model/shared/error.ts";
+import { limits } from "../model/shared/limit.ts";
 
 /*
  * The wire format of node channels. A node channel is a byte stream between two nodes, relayed by the leader. Each

@@ -1,8 +1,8 @@
-import type { Pausable } from "../../base/pausable.ts";
-import { isReservation } from "../http/reservation.ts";
-import { RouteIndex } from "../http/route-index.ts";
-import { findServingRoute, hasUrl, isLessRestricted, isProtected } from "../http/serving-route.ts";
-import { listNamedRoutes, type NamedLabels, type NamedRoute } from "./spec.ts";
+import type { Pausable } from "../../../../base/pausable.ts";
+import { isReservation } from "../../../../model/http/reservation.ts";
+import { RouteIndex } from "../../../../model/http/route-index.ts";
+import { findServingRoute, hasUrl, isLessRestricted, isProtected } from "../../../../model/http/serving-route.ts";
+import { listNamedRoutes, type NamedLabels, type NamedRoute } from "../../../../model/stack/spec.ts";
 
 /** Two services that must change in this order, because a less restricted route would otherwise get a protected URL. */
 export interface Handover {

@@ -1,5 +1,5 @@
-import { invalid } from "../error.ts";
-import { isIpv4 } from "./address.ts";
+import { isIpv4 } from "../../base/ip/address.ts";
+import { invalid } from "./error.ts";
 
 /** An IPv4 subnet. Addresses are unsigned 32-bit numbers, so that plain arithmetic works on them. */
 export interface Subnet {

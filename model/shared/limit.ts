@@ -1,5 +1,8 @@
+import { parserLimits } from "../../base/parser-limits.ts";
+
 /** All resource limits. They prevent unbounded growth. When a limit is exceeded, the error names that limit. */
 export const limits = {
+  ...parserLimits,
   /** Maximum number of commands and status reports that can be queued for the leader to process. */
   inboxMax: 10_000,
   /** Maximum number of inputs (commands, reports, events) per planning cycle. */
@@ -58,15 +61,11 @@ export const limits = {
   listBatchLengthMax: 1024 * 1024,
   secretBytesMax: 512_000,
   configBytesMax: 1_024_000,
-  /** Maximum length of a duration, a size or an enum value. Go formats durations with at most 25 characters. */
-  quantityLengthMax: 64,
   /**
    * Maximum length of a string in a request. Linux rejects arguments and environment variables longer than 131,072
    * bytes.
    */
   stringLengthMax: 1024 * 1024,
-  /** Maximum length of an IP address or subnet: 45 characters for IPv6, plus 4 for the prefix length. */
-  addressLengthMax: 49,
   /** Maximum number of array items or object fields in a request. */
   collectionSizeMax: 10_000,
   /** Maximum number of published ports per service. The limit equals the number of valid port numbers. */
@@ -102,12 +101,6 @@ export const limits = {
    * stacks.
    */
   networksMax: 1_000,
-  /** Maximum length of a template. An entire config can be one template. */
-  templateLengthMax: 1024 * 1024,
-  /** Maximum nesting depth of blocks and parentheses in a template. Each {{else if}} adds one level. */
-  templateDepthMax: 500,
-  /** Maximum total number of actions and tokens in the templates of a task spec. */
-  templateTokensMax: 50_000,
   /**
    * Maximum total number of evaluation steps for the templates of a task spec. Each operand and each range iteration
    * costs one step. A function also costs one step per 128 characters that it processes.

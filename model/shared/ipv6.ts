@@ -1,5 +1,5 @@
-import { invalid } from "../error.ts";
-import { formatIpv6Groups, isIpv6, isIpv6Block, parseIpv6Groups } from "./address.ts";
+import { formatIpv6Groups, isIpv6, isIpv6Block, parseIpv6Groups } from "../../base/ip/address.ts";
+import { invalid } from "./error.ts";
 
 /** An IPv6 subnet. Addresses are unsigned 128-bit numbers, so that plain arithmetic works on them. */
 export interface Subnet6 {

@@ -1,7 +1,9 @@
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import { SkeinError } from "../error.ts";
-import { times } from "../limit.ts";
+import { countStreamedBytes } from "../base/io/streamed-bytes.ts";
+import { withTimeout } from "../base/io/with-timeout.ts";
+import { SkeinError } from "../model/shared/error.ts";
+import { times } from "../model/shared/limit.ts";
 import {
   closeGracefully,
   createDisconnectedError,
@@ -15,8 +17,6 @@ import {
   maxControlBytes,
   readControlFrame,
 } from "./channel-frames.ts";
-import { countStreamedBytes } from "./streamed-bytes.ts";
-import { withTimeout } from "./with-timeout.ts";
 
 type Callback = (error?: Error | null) => void;
 
