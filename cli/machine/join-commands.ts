@@ -158,7 +158,7 @@ async function join(
     );
   if (values["dry-run"] === true) return 0;
 
-  const findings = await runWithErrorHint(
+  const { findings, withoutImage } = await runWithErrorHint(
     () => "Run the same command again to continue.",
     async () => {
       const cluster = await applyJoin(session, plan, labels);
@@ -175,12 +175,17 @@ async function join(
         session.log(`The current context "${contextName}" connects ${clients} to ${targets}`);
         if (dockerWarning !== undefined) context.terminal.warn(dockerWarning);
       }
-      if (plan.rebuild !== undefined) await finishRebuild(session, cluster, plan.rebuild);
+      const withoutImage = plan.rebuild === undefined ? [] : await finishRebuild(session, cluster, plan.rebuild);
       session.log("Running skein doctor");
-      return runDoctor(cluster);
+      return { findings: await runDoctor(cluster), withoutImage };
     },
   );
   for (const line of formatFindings(findings)) session.log(line);
+  if (withoutImage.length > 0)
+    throw new CliError(
+      `The cluster is rebuilt, but these services are down, because backups do not contain their images: ${withoutImage.join(", ")}\nRun \`skein stack deploy\` for their stacks, or \`skein image push\` for their images. Then run \`skein doctor\`.`,
+      2,
+    );
   if (findings.some(({ Severity }) => Severity === "error"))
     throw new CliError(
       "The nodes have joined, but the checks found the errors above. Fix them, and then run `skein doctor`.",

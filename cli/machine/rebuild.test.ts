@@ -16,20 +16,19 @@ async function finish(resumes: boolean, MissingImages: readonly string[]) {
   } as NodeApi;
   const session = { now: () => 0, signal: new AbortController().signal, log: () => undefined, sleep: async () => {} };
   const request = { target: { URL: "/backups", Key: "", Credentials: {} }, backupId: undefined, resumes };
-  const error = await finishRebuild(session, cluster, request).catch((thrown: unknown) => thrown);
-  return { error, posts };
+  return { withoutImage: await finishRebuild(session, cluster, request), posts };
 }
 
-test("starts the other services, and then fails, when a service has lost its image", async () => {
+test("starts the other services, and returns the services that have lost their image", async () => {
   expect(await finish(true, ["shop_web", "shop_worker"])).toMatchObject({
     posts: ["/skein/v1/resume"],
-    error: { exitCode: 2, message: expect.stringMatching(/shop_web, shop_worker.*skein stack deploy/s) },
+    withoutImage: ["shop_web", "shop_worker"],
   });
 });
 
 test.each([
   ["in a drill that lacks an image", false, ["shop_web"]],
   ["when no image is missing", true, []],
-])("succeeds %s", async (_, resumes, missing) => {
-  expect((await finish(resumes, missing)).error).toBeUndefined();
+])("returns no service %s", async (_, resumes, missing) => {
+  expect((await finish(resumes, missing)).withoutImage).toEqual([]);
 });

@@ -37,10 +37,14 @@ export async function restoreState(
 }
 
 /**
- * Restores the data of all replicas on the nodes that have joined. Throws if any data is still missing, or if a resumed
- * service has no image.
+ * Restores the data of all replicas on the nodes that have joined. Throws if any data is still missing. Returns the
+ * resumed services that have no image.
  */
-export async function finishRebuild(session: Session, cluster: NodeApi, request: RebuildRequest): Promise<void> {
+export async function finishRebuild(
+  session: Session,
+  cluster: NodeApi,
+  request: RebuildRequest,
+): Promise<readonly string[]> {
   const { PreviousNodes } = await readRebuildStatus(cluster);
   const listPrevious = async () => (await listNodes(cluster)).filter(({ ID }) => PreviousNodes.includes(ID));
   await updateTarget(cluster, request.target);
@@ -73,6 +77,7 @@ export async function finishRebuild(session: Session, cluster: NodeApi, request:
   session.log(
     "In a drill, never run that command. Start only what is safe to run, with `skein service start SERVICE`.",
   );
+  return [];
 }
 
 /** The backup has the address and the credentials from its own time. */
@@ -94,7 +99,7 @@ async function inheritLabels(cluster: NodeApi, node: Node, lost: Node): Promise<
   );
 }
 
-async function resume(session: Session, cluster: NodeApi): Promise<void> {
+async function resume(session: Session, cluster: NodeApi): Promise<readonly string[]> {
   const { Originals } = await cluster.get("/skein/v1/managers");
   const { MissingImages } = await readRebuildStatus(cluster);
   const running = Originals.filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
@@ -104,9 +109,5 @@ async function resume(session: Session, cluster: NodeApi): Promise<void> {
     );
   await cluster.post("/skein/v1/resume");
   session.log("All backed-up data is restored. The services are starting, and backups have resumed.");
-  if (MissingImages.length > 0)
-    throw new CliError(
-      `The cluster is rebuilt, but these services are down, because backups do not contain their images: ${MissingImages.join(", ")}\nRun \`skein stack deploy\` for their stacks, or \`skein image push\` for their images. Then run \`skein doctor\`.`,
-      2,
-    );
+  return MissingImages;
 }

@@ -125,6 +125,7 @@ test("gets every row and upload back on three new servers with one command", asy
   console.log(`$ ${line}\n${command.output}`);
   expect(await command.exitCode).toBe(2);
   expect(command.output).toContain("backups do not contain their images: shop_web, shop_worker");
+  expect(command.output).not.toContain("Run the same command again");
   console.log(
     `Skein installed and cluster state restored after ${state} s, hosts joined after ${joined} s, data restored after ${restored} s, command finished after ${ready} s`,
   );
