@@ -5,7 +5,7 @@ import { parseBackupPolicy } from "../labels/features/backups.ts";
 import { applyTargetRequest, parseJobReport, parseSnapshotList } from "../parse/backup/messages.ts";
 import type { TargetRequest } from "./api.ts";
 import { completeTag, type Snapshot } from "./job.ts";
-import { parseRetention, selectRetainedBackups } from "./retention.ts";
+import { coversRetention, parseRetention, selectRetainedBackups } from "./retention.ts";
 import { findBackups, findNewestBackup, formatTags, selectExpiredSnapshots } from "./stored-backup.ts";
 
 describe("labels", () => {
@@ -160,4 +160,15 @@ test("keeps a daily backup that a slow clock has dated on the previous day", () 
   });
   const options = { clusterId: "c", service: "db", inUse: new Set<string>(), now: Math.max(...times) };
   expect(selectExpiredSnapshots(snapshots, { ...options, keep: parseRetention("7d", "") })).toEqual([]);
+});
+
+test.each([
+  ["all", "7d/4w/6m", true],
+  ["all", "10l", true],
+  ["30d/12m", "7d/4w/6m", true],
+  ["7d/4w/6m", "all", false],
+  ["9999l", "all", false],
+  ["7d", "7d/4w/6m", false],
+])("whether the retention %s covers %s is %s", (next, previous, expected) => {
+  expect(coversRetention(parseRetention(next, "next"), parseRetention(previous, "previous"))).toBe(expected);
 });

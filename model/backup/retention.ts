@@ -53,6 +53,7 @@ const hoursByUnit = { h: 1, d: 24, w: 7 * 24, m: 30 * 24, y: 360 * 24 } as const
 
 /** Whether `next` keeps backups at least as often and as long as each rule of `previous`. */
 export function coversRetention(next: Retention, previous: Retention): boolean {
+  if (next === keepAll) return true;
   return previous.every((old) =>
     next.some(({ unit, count }) =>
       unit === "l" || old.unit === "l"
