@@ -1,3 +1,4 @@
+import { text } from "node:stream/consumers";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { Network, Service } from "../../../model/api/responses.ts";
 import type { AccessRole } from "../../../model/cluster/access.ts";
@@ -367,6 +368,18 @@ describe("the deployer's other actions", () => {
     await eventually("a new snapshot", async () => countSnapshots() > snapshotCount);
   });
 
+  test("downloads a file from a backup, and sets up a standby copy", async () => {
+    await deployer.open("Volumes", "shop_data");
+    await deployer.chooseFromMenu(/^Actions for backup/, "Download");
+    await deployer.field("Path in the container").fill("/data/orders");
+    const [download] = await Promise.all([deployer.page.waitForEvent("download"), deployer.submit()]);
+    expect(await text(await download.createReadStream())).toBe("order-1\n");
+    await deployer.press("Set up a standby copy");
+    await deployer.field("Refresh interval").fill("1h");
+    await deployer.submit();
+    await deployer.waitForText(/The copy on w\d is /);
+  });
+
   test("creates a secret, a config, a network and a service that uses them", async () => {
     for (const [page, kind] of [
       ["Secrets", "secret"],
@@ -448,7 +461,9 @@ describe("the deployer's other actions", () => {
 
     await deployer.open("View stack");
     await deployer.openAction("Remove");
-    await deployer.submit();
+    await deployer.dialog.locator("button[type=submit]").click();
+    await deployer.waitForText("although the stack's data may need it");
+    await deployer.page.getByRole("button", { name: "Accept and continue" }).click();
     for (const service of ["shop_web", "shop_db"]) await waitForContainers(service, 0);
     expect(await listNames("services")).toEqual(["blog_db", "blog_report", "blog_web"]);
     await waitForResponse(blog.port, "welcome second-password");

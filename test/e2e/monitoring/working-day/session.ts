@@ -73,9 +73,9 @@ export class Session extends DashboardUser {
     return super.openAction(name);
   }
 
-  async chooseFromMenu(menu: string, name: string): Promise<void> {
+  async chooseFromMenu(menu: string | RegExp, name: string): Promise<void> {
     this.#record(name);
-    await super.press(menu);
+    await this.page.getByRole("button", { name: menu, exact: true }).first().click();
     await this.page.getByRole("menuitem", { name, exact: true }).click();
   }
 
