@@ -23,7 +23,7 @@ export function findJobProblems(view: View, service: Service, now: Instant): rea
   if (finding !== undefined) return [{ id: `run/${id}`, level: "error", about, ...finding }];
   const overrun = runs && (checkBlockingRun(spec.Name, runs, now) ?? checkReplacedRuns(service, runs));
   if (overrun === undefined) return [];
-  // A slow run cannot be told from a hanging run, so this is only a warning.
+  // A slow run is indistinguishable from a hanging run, so this is only a warning.
   const advice = {
     state: "not finishing",
     command: `skein service logs ${spec.Name}`,
