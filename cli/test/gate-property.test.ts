@@ -296,3 +296,17 @@ test.each(Object.entries(deployers))(
     }
   },
 );
+
+test("refuses a renamed database on an empty volume that takes the old name as an alias, without --prune", async () => {
+  stacks += 1;
+  const stack = `s${stacks}`;
+  const deployWithAlias = (accept: string) => {
+    const file = toComposeFile({ service: "pg", volume: "new" }, accept);
+    const services = { pg: { ...file.services.pg, networks: { default: { aliases: ["db"] } } } };
+    return runDeploy("docker", stack, { ...file, services }, false);
+  };
+  expect(await runDeploy("docker", stack, toComposeFile({ service: "db", volume: "old" }), false)).toBe("");
+  expect(await deployWithAlias("")).toBe(`${stack}_old`);
+  expect(cluster.world.state.serviceByName(`${stack}_pg`)).toBeUndefined();
+  expect(await deployWithAlias(`${stack}_old`)).toBe("");
+});
