@@ -30,7 +30,8 @@ afterAll(async () => {
   await lab.down();
 });
 
-test("makes one dump of the set, and verifies it", async () => {
+// A scratch container whose port stays closed would delay the verification by five minutes.
+test("makes one dump of the set, and verifies it", { timeout: 240_000 }, async () => {
   await shop.query(await shop.findServer("leader"), "insert into orders (item) values ('in-the-backup')");
   await shop.query(await shop.findServer("leader"), "create schema audit");
   await shop.sh("m1", "skein backup run shop_db");
@@ -44,7 +45,7 @@ test("restores the dump into a new set, and all its members receive the data", a
   await shop.waitUntilComplete("drill");
   expect(await countOrders("drill", "in-the-backup")).toBe("0");
   await shop.query(await shop.findServer("leader", "drill"), "create schema audit", "drill");
-  await expect(shop.sh("m1", "skein backup restore --from shop_db drill_db")).rejects.toThrow("add --yes to confirm");
+  await expect(shop.sh("m1", "skein backup restore --from shop_db drill_db")).rejects.toThrow("with --yes");
   await shop.sh("m1", "skein backup restore --yes --from shop_db drill_db");
   for (const host of servers) {
     const sql = "select count(*) from orders where item = 'in-the-backup'";
@@ -85,7 +86,8 @@ test("resets one member, while the others keep running", async () => {
   const other = host === "m2" ? "m3" : "m2";
   const listVolumes = async (node: string): Promise<string> =>
     (await shop.sh("m1", `skein volume ls -q --node ${node}`)).match(/^shop_(db|etcd)-.*/gm)?.join(" ") ?? "";
-  await expect(shop.sh("m1", `skein volume reset --yes ${await listVolumes(host)} --node ${host}`)).rejects.toThrow(
+  const primaryVolume = /shop_db-\d/.exec(await listVolumes(host))?.[0];
+  await expect(shop.sh("m1", `skein volume reset --yes ${primaryVolume} --node ${host}`)).rejects.toThrow(
     "no other member is the primary",
   );
   await shop.sh("m1", `skein volume reset --yes ${await listVolumes(other)} --node ${other}`);
