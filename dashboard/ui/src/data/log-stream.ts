@@ -33,6 +33,8 @@ export interface LogQuery {
   /** The nodes send only the lines that contain this text. */
   readonly search?: string;
   readonly includesRemoved?: boolean;
+  /** Replaces the task's secrets with `***`. That needs a task that is still in the task history. */
+  readonly masksSecrets?: boolean;
   /** In milliseconds since the epoch. */
   readonly since?: number | undefined;
   readonly until?: number | undefined;
@@ -53,6 +55,7 @@ export async function* readLogs(query: LogQuery, signal: AbortSignal): AsyncGene
     timestamps: "1",
     details: "1",
     tail: String(tail),
+    ...(query.masksSecrets === true && { mask: "1" }),
     ...(since !== undefined && { since: (since / 1_000).toFixed(3) }),
     ...(until !== undefined && { until: (until / 1_000).toFixed(3) }),
   });

@@ -113,6 +113,8 @@ test("explains that the log is gone after the task history was cleaned up", asyn
   planned.play("work", "wait 60000", "history 0", "scale web 2", "work");
   await open();
   await page.getByRole("button", { name: /^Details/ }).click();
+  await user.waitForText("its secrets cannot be masked");
+  await user.press("Show log");
   await user.waitForText("The log is no longer available");
 });
 

@@ -13,11 +13,17 @@ interface LogTailResult {
   readonly isRemoved?: boolean;
 }
 
-/** Shows a failed task's last log lines and health check output. They are fetched with the user's own permissions. */
-export function LogTail({ task }: { readonly task: string }): ReactNode {
+interface LogTailProps {
+  readonly task: string;
+  /** Whether the user has asked for this log. Only then is the log of a removed task shown, which cannot be masked. */
+  readonly isRequested?: boolean;
+}
+
+/** Shows a failed task's last log lines and health check output, with its secrets masked. */
+export function LogTail({ task, isRequested = false }: LogTailProps): ReactNode {
   return (
     <>
-      <LastLines task={task} />
+      <LastLines key={task} task={task} isRequested={isRequested} />
       <HealthOutput task={task} />
     </>
   );
@@ -36,15 +42,25 @@ export function HealthOutput({ task }: { readonly task: string }): ReactNode {
   );
 }
 
-function LastLines({ task }: { readonly task: string }): ReactNode {
-  const [tail, setTail] = useState<LogTailResult>();
+function LastLines({ task, isRequested }: Required<LogTailProps>): ReactNode {
+  const [tail, setTail] = useState<LogTailResult | "unmasked">();
+  const [allowsUnmasked, setAllowsUnmasked] = useState(isRequested);
   useEffect(() => {
     const controller = new AbortController();
     const { signal } = controller;
-    void readTail(task, signal).then((result) => signal.aborted || setTail(result));
+    void readTail(task, allowsUnmasked, signal).then((result) => signal.aborted || setTail(result));
     return () => controller.abort();
-  }, [task]);
+  }, [task, allowsUnmasked]);
   if (tail === undefined) return <p className="soft">Loading the log…</p>;
+  if (tail === "unmasked")
+    return (
+      <p className="soft">
+        The failed task was removed from the task history, so its secrets cannot be masked.{" "}
+        <button type="button" className="small" onClick={() => setAllowsUnmasked(true)}>
+          Show log
+        </button>
+      </p>
+    );
   if (tail.error !== undefined) return <p className="soft">{tail.error}</p>;
   if (tail.lines.length === 0) return <p className="soft">The failed task did not write any log lines.</p>;
   return (
@@ -58,7 +74,12 @@ function LastLines({ task }: { readonly task: string }): ReactNode {
   );
 }
 
-async function readTail(task: string, signal: AbortSignal, isRemoved = false): Promise<LogTailResult> {
+async function readTail(
+  task: string,
+  allowsUnmasked: boolean,
+  signal: AbortSignal,
+  isRemoved = false,
+): Promise<LogTailResult | "unmasked"> {
   let lines: readonly LogLine[] = [];
   try {
     const query = {
@@ -67,12 +88,13 @@ async function readTail(task: string, signal: AbortSignal, isRemoved = false): P
       follow: false,
       tail: failureLogLines,
       includesRemoved: isRemoved,
+      masksSecrets: !isRemoved,
     };
     for await (const batch of readLogs(query, signal)) lines = [...lines, ...batch];
     return { lines, isRemoved };
   } catch (error) {
     const isMissing = error instanceof ApiResponseError && error.status === 404;
-    if (isMissing && !isRemoved) return readTail(task, signal, true);
+    if (isMissing && !isRemoved) return allowsUnmasked ? readTail(task, true, signal, true) : "unmasked";
     if (isRemoved && error instanceof ApiResponseError)
       return { lines, error: "The log is no longer available, because the task was removed from the task history." };
     return { lines, error: `Failed to read the log: ${getErrorMessage(error)}` };

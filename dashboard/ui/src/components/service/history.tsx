@@ -75,7 +75,7 @@ function RevisionFailure({ failure }: { readonly failure: NonNullable<Revision["
           </button>
         )}
       </div>
-      {showsLog && TaskID !== undefined && <LogTail task={TaskID} />}
+      {showsLog && TaskID !== undefined && <LogTail task={TaskID} isRequested={true} />}
     </>
   );
 }
