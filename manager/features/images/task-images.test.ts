@@ -121,3 +121,17 @@ test("makes the service's current image available to the node of its standby cop
   expect(listImages()).toEqual([]);
   expect(mayFetch("w4")).toBe(false);
 });
+
+test.each([
+  ["a", 1],
+  ["b", 0],
+])("after a push of image %s, a service that has lacked image a runs %i tasks within seconds", (image, count) => {
+  scenario.deploy("web", "a", { stack: "shop" });
+  for (const [index, letter] of [..."abcdef"].entries()) {
+    scenario.run(`noimage web.1${letter}`);
+    if (index > 0 && letter !== "f") scenario.run(`wait ${5_000 * 2 ** (index - 1)}`);
+  }
+  scenario.push(image, "app:1", { stack: "shop" });
+  for (const line of ["work", "wait 5000", "work"]) scenario.run(line);
+  expect([...scenario.world.state.tasks()].filter(({ status }) => status.state === "running")).toHaveLength(count);
+});

@@ -114,6 +114,7 @@ export class ScenarioRunner {
     unkillable: (alias = "") => this.#report([`${alias}=running`], "the engine cannot kill this container"),
     unhealthy: (alias = "") => this.#report([`${alias}=failed`], unhealthyError),
     nospace: (alias = "") => this.#report([`${alias}=rejected`], "mkdir /var/lib/docker/x: no space left on device"),
+    noimage: (alias = "") => this.#report([`${alias}=rejected`], "No such image"),
     leader: () => this.#show(this.world.changeLeader()),
     wait: (ms = "0") => this.#wait(Number(ms)),
     away: (ms = "0") => this.#advanceWithoutLeader(Number(ms)),

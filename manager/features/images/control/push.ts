@@ -1,9 +1,10 @@
+import type { Instant } from "../../../../base/clock.ts";
 import { omit } from "../../../../base/collections.ts";
 import type { CommandResult } from "../../../../model/cluster/command.ts";
 import { newMeta } from "../../../../model/cluster/meta.ts";
 import { getUploadId, type ImageOwner, type StoredImage } from "../../../../model/image/image.ts";
 import { imageLimits } from "../../../../model/image/limits.ts";
-import { getImageOwner, resolveStoredTag } from "../../../../model/image/lookup.ts";
+import { getImageOwner, getSpecDigest, resolveStoredTag } from "../../../../model/image/lookup.ts";
 import { precondition, SkeinError } from "../../../../model/shared/error.ts";
 import { done } from "../../../control/check.ts";
 import type { Context } from "../../../control/context.ts";
@@ -102,6 +103,7 @@ export function tagImage(
     stack,
     image.blobs.flatMap(({ diffId }) => diffId ?? []),
   );
+  endRestartDelays(draft, digest, now);
   if (owner.tags.includes(name)) return { id: digest, warnings: [] };
   if (owner.tags.length >= imageLimits.tagsPerImageMax)
     throw precondition(
@@ -114,4 +116,13 @@ export function tagImage(
   }
   draft.put("image", withOwner(image, { stack, tags: [...owner.tags, name].sort(), at: now }));
   return { id: digest, warnings: [] };
+}
+
+/** The backoff of tasks that were rejected for lack of this image would prolong their outage by minutes. */
+function endRestartDelays(draft: Draft, digest: string, now: Instant): void {
+  const delayed = [...draft.tasks()].filter(
+    ({ desiredState, restart, spec }) =>
+      desiredState === "ready" && restart?.error.includes("No such image") === true && getSpecDigest(spec) === digest,
+  );
+  for (const task of delayed) draft.put("task", { ...omit(task, ["restart"]), startAfter: now });
 }
