@@ -158,7 +158,7 @@ async function join(
     );
   if (values["dry-run"] === true) return 0;
 
-  const { findings, withoutImage } = await runWithErrorHint(
+  const { findings, serviceError } = await runWithErrorHint(
     () => "Run the same command again to continue.",
     async () => {
       const cluster = await applyJoin(session, plan, labels);
@@ -166,7 +166,9 @@ async function join(
         host.run(scripts.joinDockerGroup, [facts.user], { isRepeatable: true }),
       );
       if (contextName !== undefined && managers.length > 0) {
-        const all = [...(readSshContext(contextName, environment) ?? []), ...managers.map(({ host }) => host.address)];
+        // After a rebuild, the context's previous servers are lost.
+        const previous = plan.rebuild === undefined ? (readSshContext(contextName, environment) ?? []) : [];
+        const all = [...previous, ...managers.map(({ host }) => host.address)];
         writeSshContext(contextName, all, environment);
         if (request.cluster === undefined) useContext(contextName, environment);
         const targets = [...new Set(all.map(formatSshTarget))].join(", ");
@@ -175,17 +177,13 @@ async function join(
         session.log(`The current context "${contextName}" connects ${clients} to ${targets}`);
         if (dockerWarning !== undefined) context.terminal.warn(dockerWarning);
       }
-      const withoutImage = plan.rebuild === undefined ? [] : await finishRebuild(session, cluster, plan.rebuild);
+      const serviceError = plan.rebuild === undefined ? undefined : await finishRebuild(session, cluster, plan.rebuild);
       session.log("Running skein doctor");
-      return { findings: await runDoctor(cluster), withoutImage };
+      return { findings: await runDoctor(cluster), serviceError };
     },
   );
   for (const line of formatFindings(findings)) session.log(line);
-  if (withoutImage.length > 0)
-    throw new CliError(
-      `The cluster is rebuilt, but these services are down, because backups do not contain their images: ${withoutImage.join(", ")}\nRun \`skein stack deploy\` for their stacks, or \`skein image push\` for their images. Then run \`skein doctor\`.`,
-      2,
-    );
+  if (serviceError !== undefined) throw new CliError(serviceError, 2);
   if (findings.some(({ Severity }) => Severity === "error"))
     throw new CliError(
       "The nodes have joined, but the checks found the errors above. Fix them, and then run `skein doctor`.",

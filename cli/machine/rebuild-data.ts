@@ -2,6 +2,7 @@ import { awaitAll } from "../../base/io/parallel.ts";
 import { CliError } from "../../client/error.ts";
 import { escapeLine } from "../../client/text/escape.ts";
 import type { RebuildStatus, RunResponse } from "../../model/backup/api.ts";
+import { describeLostImage } from "../../model/backup/lost-image.ts";
 import { everyLoss } from "../../model/shared/loss-names.ts";
 import { formatResult, runsPath } from "../backup/wait.ts";
 import type { NodeApi } from "./node-api.ts";
@@ -48,15 +49,19 @@ export async function restoreData(
   const results = await awaitAll(groups.map((lostIds) => recoverReplicas(session, cluster, lostIds, successors)));
   const errors = new Map(results.flatMap((each) => [...each]));
   await abandonVolumes(session, cluster);
-  const { LostReplicas, PendingDumps } = await readRebuildStatus(cluster);
+  const { LostReplicas, PendingDumps, MissingImages } = await readRebuildStatus(cluster);
   const failures = LostReplicas.map((replica) => {
     const { Volumes, NodeID } = replica;
     const cause = errors.get(getName(replica)) ?? "its data is not on any new node";
     const fix = `; to start without its data, run "skein volume forget ${Volumes.join(" ")} --node ${NodeID}"`;
     return `${getName(replica)}: ${cause}${Volumes.length > 0 ? fix : ""}`;
   });
-  for (const dump of PendingDumps)
-    await loadDump(session, cluster, dump).catch((error) => failures.push(`${dump.Service}: ${getCliMessage(error)}`));
+  for (const dump of PendingDumps) {
+    const report = (cause: string): void => void failures.push(`${dump.Service}: ${cause}`);
+    const withoutImage = [dump.Service, ...dump.StoppedServices].find((name) => MissingImages.includes(name));
+    if (withoutImage !== undefined) report(describeLostImage(withoutImage));
+    else await loadDump(session, cluster, dump).catch((error) => report(getCliMessage(error)));
+  }
   if (failures.length === 0) return;
   const alternative = "After a real loss, `skein swarm resume` starts the services without waiting for this data.";
   throw new CliError(

@@ -7,6 +7,7 @@ import { voterLabel } from "../../model/shared/voter-label.ts";
 import { addLabels, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
 import type { NodeApi } from "./node-api.ts";
 import { completeSuccessors, readRebuildStatus, rebuildPath, restoreData } from "./rebuild-data.ts";
+import { waitForServices } from "./rebuild-services.ts";
 import { type Session, waitUntil } from "./session.ts";
 
 /* The steps of `machine init --restore`. Each step can be repeated, so an interrupted command can simply run again. */
@@ -38,13 +39,13 @@ export async function restoreState(
 
 /**
  * Restores the data of all replicas on the nodes that have joined. Throws if any data is still missing. Returns the
- * resumed services that have no image.
+ * error for resumed services that do not run.
  */
 export async function finishRebuild(
   session: Session,
   cluster: NodeApi,
   request: RebuildRequest,
-): Promise<readonly string[]> {
+): Promise<string | undefined> {
   const { PreviousNodes } = await readRebuildStatus(cluster);
   const listPrevious = async () => (await listNodes(cluster)).filter(({ ID }) => PreviousNodes.includes(ID));
   await updateTarget(cluster, request.target);
@@ -77,7 +78,7 @@ export async function finishRebuild(
   session.log(
     "In a drill, never run that command. Start only what is safe to run, with `skein service start SERVICE`.",
   );
-  return [];
+  return undefined;
 }
 
 /** The backup has the address and the credentials from its own time. */
@@ -99,7 +100,7 @@ async function inheritLabels(cluster: NodeApi, node: Node, lost: Node): Promise<
   );
 }
 
-async function resume(session: Session, cluster: NodeApi): Promise<readonly string[]> {
+async function resume(session: Session, cluster: NodeApi): Promise<string | undefined> {
   const { Originals } = await cluster.get("/skein/v1/managers");
   const { MissingImages } = await readRebuildStatus(cluster);
   const running = Originals.filter(({ HasLeader }) => HasLeader).map(({ Address }) => Address);
@@ -109,5 +110,8 @@ async function resume(session: Session, cluster: NodeApi): Promise<readonly stri
     );
   await cluster.post("/skein/v1/resume");
   session.log("All backed-up data is restored. The services are starting, and backups have resumed.");
-  return MissingImages;
+  // Other services may wait for the services without an image, so the command ends at once.
+  if (MissingImages.length > 0)
+    return `The cluster is rebuilt, but these services are down, because backups do not contain their images: ${MissingImages.join(", ")}\nRun \`skein stack deploy\` for their stacks, or \`skein image push\` for their images. Then check with \`skein service ls\` that all services run.`;
+  return await waitForServices(session, cluster);
 }

@@ -27,7 +27,7 @@ export function describeFailedVerification(
   const fix =
     verified === undefined
       ? `to find a usable backup, run "skein backup verify ${service.spec.Name} --backup ID" for older backups`
-      : `to restore the last verified backup, from ${new Date(verified.time).toISOString()}, pass "--backup ${verified.id}"`;
+      : `to restore the last verified backup, from ${new Date(verified.time).toISOString()}, pass "--backup ${verified.id}" to "skein backup restore" or "skein service recover"`;
   return [`the backup may be unusable, because a verification has failed (${failures.verify.error}): ${fix}`];
 }
 

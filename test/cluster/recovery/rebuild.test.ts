@@ -130,11 +130,11 @@ describe.runIf(hasMountNamespaces)("the rebuild of a lost cluster", { timeout: 3
   });
 
   test("starts the services that were running once the restore is confirmed", async () => {
-    await finishRebuild(session, api, { ...request, resumes: true });
-    await until("the services", async () => (await listRunning()).length === 2);
+    expect(await finishRebuild(session, api, { ...request, resumes: true })).toBeUndefined();
+    expect(await listRunning()).toHaveLength(2);
     expect(await world.runningOn("db")).toEqual(["w1"]);
     for (const name of ["cache", "logs", "unused", "members"])
-      await until(name, async () => (await world.runningOn(name)).length === 1);
+      expect(await world.runningOn(name), name).toHaveLength(1);
     expect(world.leader.view().serviceByName("old")?.spec.Labels).toMatchObject({ "skein.stopped": "true" });
     expect(await api.get("/skein/v1/rebuild")).toMatchObject({ InProgress: false });
   });

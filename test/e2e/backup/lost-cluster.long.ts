@@ -28,10 +28,10 @@ let environment = "";
 let loadScript = "";
 let original: Awaited<ReturnType<typeof readData>>;
 
-async function run(script: string): Promise<string> {
+async function run(script: string, exitCode = 0): Promise<string> {
   const { code, stdout } = await lab.try("client", `exec 2>&1; set -e; export ${environment}\n${script}`);
   console.log(`$ ${script}\n${stdout}`);
-  expect(code, script).toBe(0);
+  expect(code, script).toBe(exitCode);
   return stdout.trim();
 }
 
@@ -197,4 +197,34 @@ test("restores a primary and skips a cache in a drill on one server, and starts 
   await run("skein service start crm_db shop_db");
   await expect.poll(() => exec("crm_db", psql, "table leads"), polling).toBe("Ada");
   expect(await exec("shop_db", psql, "select count(*) from orders")).toBe(`${orders + 1}`);
+});
+
+test("names a dump's lost image, and then a service that cannot start, in a rebuild on another server", async () => {
+  const idle = { init: true, user: "root", command: "sleep infinity" };
+  const backup = { command: "cat /data/rows", "restore-command": "cat >/data/rows" };
+  const build = { context: "shop", labels: { version: "$VERSION" } };
+  const db = { ...idle, build, volumes: ["db:/data"], "x-skein": { backup } };
+  const broker = { ...idle, image: "postgres:17", volumes: ["/etc/queue.conf:/queue.conf:ro"] };
+  writeFileSync(`${lab.home}/wiki.yml`, JSON.stringify({ services: { db }, volumes: { db: {} } }));
+  writeFileSync(`${lab.home}/queue.yml`, JSON.stringify({ services: { broker } }));
+  const deploy = (stack: string): string => `skein stack deploy --resolve-image never -c ${stack}.yml ${stack}`;
+  await lab.destroy("m1");
+  for (const host of ["m1", "m2"]) await lab.install(host, imageCommand).then(() => lab.sh(host, loadScript));
+  await lab.sh("m1", "touch /etc/queue.conf");
+  await run(`skein machine init --name wiki root@m1; VERSION=1 ${deploy("wiki")}; ${deploy("queue")}`);
+  await exec("wiki_db", "sh -c 'cat >/data/rows'", "Ada");
+  await run(`skein backup target add ${credentials} --key-file backup.key wiki ${target}-wiki`);
+  await run("skein backup run wiki_db; skein backup run --cluster --target wiki");
+  await lab.destroy("m1");
+
+  const line = `skein machine init --name wiki --restore ${target}-wiki --key-file backup.key ${credentials} --resume root@m2`;
+  const first = await run(line, 1);
+  expect(first).toContain("wiki_db.1: the dump needs the image of service wiki_db");
+  expect(first).toMatch(/The current context "wiki" connects .* to root@m2$/m);
+  await run(`VERSION=2 ${deploy("wiki")} --detach`);
+  const second = await run(line, 2);
+  expect(second).toMatch(
+    /not all services run:\nqueue_broker: 0 of 1 running\n.*bind source path does not exist.*\nFor/,
+  );
+  expect(await lab.sh("m2", "docker exec $(docker ps -q --filter name=wiki_db.1) cat /data/rows")).toBe("Ada");
 });

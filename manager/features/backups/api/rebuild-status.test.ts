@@ -5,6 +5,7 @@ import { asId } from "../../../../model/shared/id.ts";
 import { getCluster } from "../../../control/check.ts";
 import { serviceSpec } from "../../../plan/scenario/spec.ts";
 import { createDraft, type Draft } from "../../../store/draft.ts";
+import { restoreService } from "../control/requests.ts";
 import { Simulation } from "../control/test/simulation.ts";
 import { getRebuildStatus } from "./rebuild-status.ts";
 
@@ -27,6 +28,30 @@ test.each([
   const owners = [{ stack: "", tags: [], at: 0 }];
   draft.put("image", { id, meta: newMeta(0), ...content, owners, targets: [], holders: [asId("w2")] });
   expect(getRebuildStatus(draft).MissingImages).toEqual(names);
+});
+
+test("rejects the recovery from a dump whose image is lost, but only during a rebuild", () => {
+  const id = `sha256:${"a".repeat(64)}`;
+  const dump = ["skein.backup.command=dump", "skein.backup.restore-command=load", "skein.backup.volumes=data"];
+  const simulation = new Simulation().deploy(`image=db@${id}`, ...dump);
+  simulation.backUp();
+  simulation.settle().setStatus("w1", "down");
+  const recover = (draft: Draft) => {
+    const content = { mediaType: mediaTypes.manifest, blobs: [], platforms: [] };
+    const owners = [{ stack: "", tags: [], at: 0 }];
+    draft.put("image", { id, meta: newMeta(0), ...content, owners, targets: [], holders: [asId("w1")] });
+    const request = {
+      id: simulation.service.id,
+      slot: 1,
+      target: "offsite",
+      backup: simulation.backups[0],
+      nodeId: "w2",
+    };
+    const context = { now: simulation.leader.now, mint: () => "run", features: [] };
+    return restoreService(draft, { kind: "recoverService", ...request }, context);
+  };
+  expect(() => recover(beginRebuild(simulation))).toThrow("the dump needs the image of service db");
+  expect(recover(createDraft(simulation.state)).id).toBeDefined();
 });
 
 test("loads no dump into a primary while one member has survived", () => {

@@ -2,8 +2,6 @@ import type { RebuildStatus } from "../../../../model/backup/api.ts";
 import { dumpsPrimary } from "../../../../model/backup/primary-dump.ts";
 import type { View } from "../../../../model/cluster/view.ts";
 import { type Volume, volumeId } from "../../../../model/cluster/volume.ts";
-import { listAvailableImageHolders } from "../../../../model/image/copies.ts";
-import { findTaskImage, needsImageStore } from "../../../../model/image/lookup.ts";
 import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { isBackupOff } from "../../../../model/labels/features/backups.ts";
 import { dependsOnLabel } from "../../../../model/labels/stack.ts";
@@ -18,6 +16,7 @@ import { isNodeLost, listVolumes, type Replica } from "../../../operations/repli
 import { listSlots } from "../../../operations/slots.ts";
 import { followsVolumes } from "../../../volume/copies.ts";
 import { findLastNode } from "../../../volume/slot-data.ts";
+import { lacksImage } from "../lost-image.ts";
 import { findPrimaryTask } from "../primary.ts";
 import { isDataLost } from "../restore-plan.ts";
 
@@ -56,12 +55,6 @@ export function getRebuildStatus(view: View): RebuildStatus {
         };
       }),
   };
-}
-
-function lacksImage(view: View, { spec }: ConfiguredService): boolean {
-  const task = { spec: spec.TaskTemplate, serviceLabels: spec.Labels };
-  const image = needsImageStore(view, task) ? findTaskImage(view, task) : undefined;
-  return image !== undefined && listAvailableImageHolders(view, image).length === 0;
 }
 
 function describeLostReplica(view: View, replica: Replica): LostReplica {

@@ -15,6 +15,7 @@ import { selectRestoreSlot, selectSlots } from "../../../operations/slots.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { formatSlotFlag } from "../../../volume/hints.ts";
 import { findRunNode, planBackupJob } from "../backup-job.ts";
+import { rejectLostImage } from "../lost-image.ts";
 import { planLoadJob, rejectMemberRecovery, selectBackupSlots } from "../primary.ts";
 import { checkDestination, planRestoreJob } from "../restore-plan.ts";
 import { backUpBeforeRestore } from "./backup-first.ts";
@@ -119,6 +120,7 @@ export function restoreService(
   const input = { kind, service: current, slot, backup, nodeId } as const;
   const { job, warnings } = planRestoreJob(draft, input, "");
   checkDestination(draft, input, job);
+  rejectLostImage(draft, current, job);
   const volumes = job.volumes.map(({ name }) => name);
   const run = { ...getRunSubject(target, service, repository), kind, slot, backup, nodeId, volumes } as const;
   return { ...queueRuns(draft, [run], context), warnings };
