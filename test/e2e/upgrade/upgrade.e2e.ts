@@ -1,6 +1,6 @@
 import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
 import type { Output } from "../../../deploy/tools/command.ts";
@@ -66,6 +66,12 @@ beforeAll(async () => {
   );
   await waitUntilServing(3);
   await eventually("the route", async () => (await fetchRouteStatuses()).every((status) => status === "403"));
+});
+
+afterEach(async ({ task }) => {
+  if (task.result?.state !== "fail") return;
+  console.log((await dockerTry("m1", "stack", "ps", "--no-trunc", "counter")).stdout);
+  for (const host of nodeNames) console.log(host, readFileSync(lab.host(host).skeinLog, "utf8").slice(-4_000));
 });
 
 afterAll(async () => {
@@ -274,6 +280,8 @@ test("names the losses of a rollback, and returns to the kept state while it kee
   ]);
   await scale(3);
   await waitForContainers("counter_web", 3);
+  // The rollback would stop a task that has replaced an older task, for example on a node that was marked as down.
+  expect((await readPlan("m3")).Losses).not.toContain("service counter_web: newer tasks are replaced");
   await runUnderLoad([
     async () => {
       await Promise.all(managerNames.map((host) => lab.stopAgent(host)));
