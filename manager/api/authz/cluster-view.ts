@@ -10,7 +10,7 @@ export function getClusterView(manager: ManagerBackend): View {
   return manager.getComponent(createViewReader)();
 }
 
-function createViewReader(port: ComponentPort): ComponentPort["view"] {
+export function createViewReader(port: ComponentPort): ComponentPort["view"] {
   return () => port.view();
 }
 

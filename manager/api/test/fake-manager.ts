@@ -27,6 +27,7 @@ import { listStacks } from "../../authz/rbac/stack-owner.ts";
 import { requireAccess } from "../../control/test/features.ts";
 import { createSnapshotLister, type SnapshotLister } from "../../features/backups/io/repository.ts";
 import { createUsageCollector } from "../../features/monitoring/io/usage-collector.ts";
+import { createViewReader } from "../authz/cluster-view.ts";
 import type { CommittedChange, ComponentPort, LogRecord, LogsRequest, ManagerBackend, SwarmEvent } from "../backend.ts";
 import { fakeUsage } from "./fake-usage.ts";
 
@@ -210,6 +211,7 @@ export class FakeManager implements ManagerBackend {
   getComponent<Component>(create: (port: ComponentPort) => Component): Component {
     const components = new Map<unknown, unknown>([
       [createUsageCollector, this.usage],
+      [createViewReader, () => this.view()],
       [createSnapshotLister, { list: this.listSnapshots }],
     ]);
     return assertPresent(components.get(create), `a fake for ${create.name}`) as Component;
