@@ -209,13 +209,16 @@ test("names a dump's lost image, and then a service that cannot start, in a rebu
   writeFileSync(`${lab.home}/queue.yml`, JSON.stringify({ services: { broker } }));
   const deploy = (stack: string): string => `skein stack deploy --resolve-image never -c ${stack}.yml ${stack}`;
   await lab.destroy("m1");
-  for (const host of ["m1", "m2"]) await lab.install(host, imageCommand).then(() => lab.sh(host, loadScript));
-  await lab.sh("m1", "touch /etc/queue.conf");
-  await run(`skein machine init --name wiki root@m1; VERSION=1 ${deploy("wiki")}; ${deploy("queue")}`);
+  const install = (host: string) => lab.install(host, imageCommand).then(() => lab.sh(host, loadScript));
+  await Promise.all(["m1", "m2"].map((host) => install(host).then(() => lab.sh(host, "touch /etc/queue.conf"))));
+  await run(
+    `skein machine init --name wiki --managers 2 root@m1 root@m2; VERSION=1 ${deploy("wiki")}; ${deploy("queue")}`,
+  );
   await exec("wiki_db", "sh -c 'cat >/data/rows'", "Ada");
   await run(`skein backup target add ${credentials} --key-file backup.key wiki ${target}-wiki`);
   await run("skein backup run wiki_db; skein backup run --cluster --target wiki");
-  await lab.destroy("m1");
+  await Promise.all(["m1", "m2"].map((host) => lab.destroy(host)));
+  await install("m2");
 
   const line = `skein machine init --name wiki --restore ${target}-wiki --key-file backup.key ${credentials} --resume root@m2`;
   const first = await run(line, 1);
