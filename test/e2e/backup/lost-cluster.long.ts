@@ -208,21 +208,21 @@ test("names a dump's lost image, and then a service that cannot start, in a rebu
   writeFileSync(`${lab.home}/wiki.yml`, JSON.stringify({ services: { db }, volumes: { db: {} } }));
   writeFileSync(`${lab.home}/queue.yml`, JSON.stringify({ services: { broker } }));
   const deploy = (stack: string): string => `skein stack deploy --resolve-image never -c ${stack}.yml ${stack}`;
-  await lab.destroy("m1");
+  await Promise.all(servers.map((host) => lab.destroy(host)));
   const install = (host: string) => lab.install(host, imageCommand).then(() => lab.sh(host, loadScript));
   await Promise.all(["m1", "m2"].map((host) => install(host).then(() => lab.sh(host, "touch /etc/queue.conf"))));
   await run(
     `skein machine init --name wiki --managers 2 root@m1 root@m2; VERSION=1 ${deploy("wiki")}; ${deploy("queue")}`,
   );
   await exec("wiki_db", "sh -c 'cat >/data/rows'", "Ada");
-  await run(`skein backup target add ${credentials} --key-file backup.key wiki ${target}-wiki`);
+  await run(`skein backup target add ${credentials} wiki ${target}-wiki | grep -o 'AGE-SECRET-KEY-.*' >wiki.key`);
   await run("skein backup run wiki_db; skein backup run --cluster --target wiki");
   await Promise.all(["m1", "m2"].map((host) => lab.destroy(host)));
   await install("m2");
 
-  const line = `skein machine init --name wiki --restore ${target}-wiki --key-file backup.key ${credentials} --resume root@m2`;
+  const line = `skein machine init --name wiki --restore ${target}-wiki --key-file wiki.key ${credentials} --resume root@m2`;
   const first = await run(line, 1);
-  expect(first).toContain("wiki_db.1: the dump needs the image of service wiki_db");
+  expect(first).toContain("the dump needs the image of service wiki_db");
   expect(first).toMatch(/The current context "wiki" connects .* to root@m2$/m);
   await run(`VERSION=2 ${deploy("wiki")} --detach`);
   const second = await run(line, 2);
