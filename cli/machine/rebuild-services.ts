@@ -1,4 +1,4 @@
-import { describeUnconvergedService } from "../../client/service/progress.ts";
+import { describeUnconvergedService, formatServiceLine } from "../../client/service/progress.ts";
 import type { Rollout } from "../../client/service/rollout.ts";
 import type { ServiceWithRollout } from "../../model/api/rollout-responses.ts";
 import type { NodeApi } from "./node-api.ts";
@@ -16,7 +16,7 @@ export async function waitForServices(session: Session, cluster: NodeApi): Promi
       .map(({ RolloutStatus, Spec }) => ({ ...RolloutStatus, name: Spec.Name, hasRoutes: false }))
       .filter(({ State, Goal }) => State !== "converged" && Goal !== "scheduled" && Goal !== "stopped");
     const starting = unfinished.filter(({ State }) => State === "starting" || State === "monitoring");
-    return starting.length === 0 ? undefined : starting.map(describeUnconvergedService).join("\n");
+    return starting.length === 0 ? undefined : starting.map(formatServiceLine).join(", ");
   }).catch(getCliMessage);
   const reasons = unfinished.length > 0 ? unfinished.map(describeUnconvergedService) : [failure ?? []].flat();
   if (reasons.length === 0) return undefined;
