@@ -221,7 +221,7 @@ function evaluateSlots(service: ConfiguredService, tasksBySlot: readonly (readon
 export function evaluateSlot(service: ConfiguredService, tasks: readonly Task[]): Health | undefined {
   const { spec } = service;
   if (isJob(spec) && tasks.some(({ status }) => status.state === "complete")) return { kind: "running", stableAt: 0 };
-  const live = tasks.findLast(isLive);
+  const live = tasks.findLast(isLive) ?? findTaskAwaitingRetry(service, tasks);
   if (live === undefined) return evaluateEndedSlot(service, tasks.at(-1));
   const ready = tasks.filter(
     (task) => isRunning(task) && !failsReadyCheck(task) && getClosedPorts(service, task) === undefined,
@@ -236,6 +236,12 @@ export function evaluateSlot(service: ConfiguredService, tasks: readonly Task[])
   const crash = findCrash(live, tasks);
   const message = live.status.error ?? (closed && describeClosedPorts(closed)) ?? crash?.error ?? "";
   return { kind: "starting", message, ...(crash && { crash }) };
+}
+
+/** A task that was rejected before its start time stays in its slot until that time. */
+function findTaskAwaitingRetry(service: ConfiguredService, tasks: readonly Task[]): Task | undefined {
+  const last = tasks.at(-1);
+  return last?.desiredState === "ready" && exitedOnItsOwn(last) && alwaysRestarts(service) ? last : undefined;
 }
 
 /** The planner creates a replacement in the entry that records an exit, so such a task is not going to be restarted. */

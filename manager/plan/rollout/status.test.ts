@@ -15,6 +15,7 @@ function describeAfter(lines: string, scope: Partial<RolloutScope> = {}) {
 }
 
 const broken = "work; update web image=web:2; work; report web.1b=failed:7; wait 6000; work; wait 6000";
+const rejectedThrice = "noimage web.1a; noimage web.1b; wait 5000; noimage web.1c";
 
 test.each([
   ["create web replicas=2; report web.1a=running", "1/2 running starting"],
@@ -31,6 +32,9 @@ test.each([
   ["create web replicas=2; work; update web image=web:2; work", "1/2 updated starting"],
   ["create web; work; update web skein.stopped=true", "1/0 stopped starting"],
   [`create web; ${broken}`, "1/1 running failed"],
+  [`create web; ${rejectedThrice}`, "0/1 running starting"],
+  [`create web; ${rejectedThrice}; wait 10000; noimage web.1d`, "0/1 running crash-loop"],
+  [`create web global; ${rejectedThrice.replaceAll("web.1", "web.m1")}`, "0/1 running starting"],
 ])("describes the rollout after: %s", (lines, expected) => {
   const { Done, Desired, Goal, Outcome } = describeAfter(lines);
   expect(`${Done}/${Desired} ${Goal} ${Outcome}`).toBe(expected);
