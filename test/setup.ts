@@ -45,6 +45,7 @@ const forLong: readonly Name[] = [
   "ansible",
   "unbound",
   "keepalived",
+  "registry",
   "postgresql",
   "sqlite",
   "xfs",
