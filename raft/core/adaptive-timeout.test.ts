@@ -27,9 +27,14 @@ test("extends timeouts only after the second long gap between heartbeats", () =>
 });
 
 test("caps the timeout factor, and lowers it again over time", () => {
-  expect(getFactorAfter([500, 500])).toBe(10);
+  expect(getFactorAfter([9, 9, 60, 60])).toBe(10);
+  expect(getFactorAfter([9, 9, 60, 60], 6_000)).toBe(1);
   expect(getFactorAfter([9, 9], 600)).toBeGreaterThan(3);
   expect(getFactorAfter([9, 9], 3_000)).toBe(1);
+});
+
+test("ignores repeated outages of the link", () => {
+  expect(getFactorAfter([1, 80, 1, 1, 80, 1, 1, 80])).toBe(1);
 });
 
 test("ignores the gap in heartbeats during a leader change", () => {
@@ -84,4 +89,18 @@ test("elects a new leader immediately when the leader process exits, even if tim
   for (const id of [2, 3]) net.core(id).suspectLeader(id - 2);
   net.tick(2, 1);
   expect(net.core(2).soft.role).toBe("leader");
+});
+
+test("replaces a lost leader in the usual time after a follower's link has flapped", () => {
+  const net = createSlowCluster(1);
+  const advance = (ticks: number, cutMember: number): void => {
+    net.passes = ({ from, to }) => from !== cutMember && to !== cutMember;
+    for (let tick = 0; tick < ticks; tick += 1) for (const id of [1, 2, 3]) net.tick(id, 1);
+  };
+  for (let outage = 0; outage < 4; outage += 1) {
+    advance(80, 3);
+    advance(40, 0);
+  }
+  advance(20, 1);
+  expect([2, 3].map((id) => net.core(id).soft.role).sort()).toEqual(["follower", "leader"]);
 });

@@ -4,6 +4,11 @@ import { DelayTracker } from "./delay-tracker.ts";
  * The safety margin. Timeouts are extended so that they tolerate the recently observed delay multiplied by this factor.
  */
 const safetyFactor = 5;
+/**
+ * A silence of more election timeouts than this is an outage. If outages counted as delays, a member whose link once
+ * flapped would deny its vote for a long time when the leader fails.
+ */
+const outageTimeouts = 2;
 
 export interface AdaptiveTimeoutOptions {
   readonly electionTicks: number;
@@ -29,12 +34,15 @@ export class AdaptiveTimeout {
 
   /** Records contact with the leader (on a follower) or with a quorum (on the leader). Times are in ticks. */
   recordContact(source: number, term: number, at: number): void {
-    const delay = at - this.#lastContactAt - this.#options.heartbeatTicks;
+    const { electionTicks, heartbeatTicks, factorMax } = this.#options;
+    const delay = at - this.#lastContactAt - heartbeatTicks;
     const isFirstContact = source !== this.#contactSource || term !== this.#term;
     this.#contactSource = source;
     this.#term = term;
     this.#lastContactAt = at;
-    if (!isFirstContact && delay > 0) this.#delays.add(delay, at);
+    if (isFirstContact || delay <= 0 || delay > outageTimeouts * electionTicks * this.factor(at)) return;
+    // A longer delay would not raise the factor, but would take longer to decay.
+    this.#delays.add(Math.min(delay, (electionTicks * factorMax) / safetyFactor), at);
   }
 
   /** Returns the factor by which heartbeat and response timeouts are extended. The factor is at least 1. */
