@@ -348,15 +348,10 @@ function read(file: string): string | undefined {
   }
 }
 
-/** These files read data that no migration of rows can reach. */
-const readersOfOldData: Readonly<Record<string, string>> = {
-  "model/backup/stored-backup.ts": "the snapshots in a backup repository are immutable",
-  "model/node/node.ts": "the serial number of a certificate that was not recorded is unknown",
-  "worker/features/moves/revert-volumes.ts": "a crash can leave volumes half swapped",
-  "worker/io/volumes/local-directory.ts": "a crash can leave a volume without its directory",
-};
+/** These types have an optional field whose value an old release did not record, so no migration can fill it in. */
+const typesWithUnrecordedFields: readonly string[] = ["model/backup/stored-backup.ts", "model/node/node.ts"];
 
-test("only the migrations and the listed readers mention a release of Skein in a comment", () => {
+test("only the migrations and the listed types mention a release of Skein in a comment", () => {
   const release =
     /(?:\b(?:versions?|Skein|before|since|until|from|in|by|up to|a|the|that|if|unless|because) 0\.[1-4]|(?<![\w.])0\.[1-4] (?:or|and) (?:older|earlier))(?!\.?\d|%| ?m?s\b)/i;
   const getComments = (text: string): string =>
@@ -364,5 +359,5 @@ test("only the migrations and the listed readers mention a release of Skein in a
   const mentions = files.filter(
     ({ file, text }) => !isTest(file) && !/\/migration(\/|\.ts$)/.test(file) && release.test(getComments(text)),
   );
-  expect(mentions.map(({ file }) => file).sort()).toEqual(Object.keys(readersOfOldData));
+  expect(mentions.map(({ file }) => file).sort()).toEqual(typesWithUnrecordedFields);
 });

@@ -195,6 +195,17 @@ test("makes a volume mountable again during the cleanup after a crash of version
   expect(fs.readdirSync(`${root}/data/_data`)).toEqual([]);
 });
 
+test("finishes a revert that version 0.4 interrupted after the first volume", async () => {
+  const { root, engine } = await createNode();
+  const swaps = names.map((name) => ({ name, from: `${name}.before-op`, to: `${name}.before-opr` }));
+  for (const name of [...keptVolumes, "data.before-opr"]) await engine.createVolume(name, {});
+  const files = { "data.before-opr": "new data", wal: "new wal", "wal.before-op": "old wal" };
+  for (const [name, text] of Object.entries(files)) fs.writeFileSync(`${root}/${name}/_data/file`, text);
+  expect(await revertVolumes((await restart(engine)).host, { swaps })).toEqual([]);
+  const read = (name) => fs.readFileSync(`${root}/${name}/_data/file`, "utf8");
+  expect([...names, ...swaps.map(({ to }) => to)].map(read)).toEqual(["old data", "old wal", "new data", "new wal"]);
+});
+
 test("does not recreate a volume directory that is missing for another reason", async () => {
   const { root, engine } = await createNode();
   fs.rmSync(`${root}/data/_data`, { recursive: true });

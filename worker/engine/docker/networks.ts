@@ -4,8 +4,8 @@ import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { getPools } from "../../../model/network/addressing.ts";
 import type { EngineNetwork } from "../../../model/network/container-networking.ts";
 import { localDrivers } from "../../../model/network/local.ts";
-import { removeIfAttachable } from "./attachable-network.ts";
 import { withConfigOnlyNetworkSettings, withNetworkName } from "./local-network.ts";
+import { removeIfAttachable } from "./migration.ts";
 import type { NetworkResponse } from "./responses.ts";
 
 /**

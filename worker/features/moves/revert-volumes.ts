@@ -1,9 +1,9 @@
 import type { RevertRequest } from "../../../model/parse/volume-revert.ts";
 import type { FeatureHost } from "../../io/feature.ts";
-import { hasFiles } from "../../io/volumes/installer/files.ts";
 import type { Replacement } from "../../io/volumes/installer/plan.ts";
 import { requireLocalVolume } from "../../io/volumes/local-directory.ts";
 import { isStoppedTask, removeWithContainers } from "../../io/volumes/transfer/install.ts";
+import { isAlreadyReverted } from "./migration.ts";
 
 /** Serves `skein volume revert`. The volumes with the kept data are the staging volumes. */
 export async function revertVolumes(
@@ -21,9 +21,8 @@ export async function revertVolumes(
     // The container is not named, because it may belong to another stack than the caller's.
     if (used !== undefined)
       return [`a container uses volume ${used}: find it with "skein volume inspect ${used}", and remove it`];
-    // Version 0.4 swapped one volume after the other, and may have been interrupted.
-    const isSwapped = (await engine.volume(to)) !== undefined && !(await hasFiles(kept.directory));
-    if (!isSwapped) replacements.push({ name, from: { volume: from }, keepIn: { volume: to }, labels: {} });
+    if (!(await isAlreadyReverted(engine, kept, to)))
+      replacements.push({ name, from: { volume: from }, keepIn: { volume: to }, labels: {} });
     else if (!isDryRun) await removeWithContainers(engine, from, kept);
   }
   if (!isDryRun) await installer.install(id, replacements);

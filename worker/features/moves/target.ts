@@ -21,7 +21,8 @@ import { hasFiles } from "../../io/volumes/installer/files.ts";
 import type { VolumeInstaller } from "../../io/volumes/installer/installer.ts";
 import { type Replacement, requireSpaceForCopies } from "../../io/volumes/installer/plan.ts";
 import { hasOwnDisk, readProvenance } from "../../io/volumes/installer/provenance.ts";
-import { finishMovingFiles, type LocalVolume, requireLocalVolume } from "../../io/volumes/local-directory.ts";
+import { type LocalVolume, requireLocalVolume } from "../../io/volumes/local-directory.ts";
+import { finishMovingFiles } from "../../io/volumes/migration.ts";
 import { runInVolume } from "../../io/volumes/process.ts";
 import {
   isStoppedTask,

@@ -1,4 +1,4 @@
-import { lstat, realpath, rename, stat } from "node:fs/promises";
+import { lstat, realpath, stat } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
 import { ignoreMissingFile } from "../../../base/io/missing-file.ts";
 import { getUnshareCommand } from "../../../base/io/unshare.ts";
@@ -8,6 +8,7 @@ import { toVolumeName } from "../../../model/volume/path-name.ts";
 import type { Engine, EngineVolume } from "../../engine/engine.ts";
 import { requireDisk } from "../../engine/volumes/own-disk.ts";
 import { raiseOomScoreScript } from "../host/oom-score.ts";
+import { finishMovingFiles } from "./migration.ts";
 
 /*
  * Validates volume directories, and restricts commands to them. External programs such as rsync and restic must access
@@ -71,12 +72,6 @@ export async function requireHostDirectory(path: string): Promise<VolumeDirector
   if ((await stat(path).catch(() => undefined))?.isDirectory() !== true)
     throw new SkeinError("PRECONDITION", { reason: `${path} is not a directory on the node` });
   return (await realpath(path)) as VolumeDirectory;
-}
-
-/** Version 0.4 moved a volume's files away after it had created an empty replacement, and could crash in between. */
-export async function finishMovingFiles(directory: string): Promise<void> {
-  if (!isAbsolute(directory) || (await lstat(directory).catch(() => undefined)) !== undefined) return;
-  await ignoreMissingFile(rename(join(dirname(directory), "skein-empty"), directory));
 }
 
 const confinementScript = `${raiseOomScoreScript}
