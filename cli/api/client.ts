@@ -1,5 +1,6 @@
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { Duplex, Readable } from "node:stream";
+import { version } from "../../base/version.ts";
 import {
   type Api,
   ApiError,
@@ -248,6 +249,7 @@ function sendRequest(endpoint: Endpoint, method: string, path: string, options: 
   const { request } = process.getBuiltinModule("node:http");
   const body = options.body === undefined ? undefined : JSON.stringify(options.body);
   const headers = {
+    "user-agent": `Skein/${version}`,
     ...options.headers,
     ...getAuthHeaders(endpoint),
     ...(body === undefined ? {} : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),

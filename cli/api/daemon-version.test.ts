@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
+import { version } from "../../base/version.ts";
 import { formatResultTable } from "../../client/stack/result-table.ts";
 import { createApi } from "./client.ts";
 
@@ -11,7 +12,9 @@ const features = { "skein-features": "idempotency-key" };
 async function connect(headers: Readonly<Record<string, string>>, pinnedVersion?: string) {
   const directory = mkdtempSync(`${tmpdir()}/skein-version-`);
   const [path, requests] = [`${directory}/sock`, [] as string[]];
-  const server = createServer(({ method, url }, response) => {
+  const userAgents = new Set();
+  const server = createServer(({ method, url, headers: received }, response) => {
+    userAgents.add(received["user-agent"]);
     requests.push(`${method} ${url}`);
     response
       .writeHead(url === "/new" || url?.includes("/status") ? 404 : 200, headers)
@@ -23,7 +26,7 @@ async function connect(headers: Readonly<Record<string, string>>, pinnedVersion?
   });
   await once(server, "listening");
   const options = { warn: () => undefined, signal: new AbortController().signal };
-  return { api: createApi({ kind: "unix", path, text: path }, pinnedVersion, options), requests };
+  return { api: createApi({ kind: "unix", path, text: path }, pinnedVersion, options), requests, userAgents };
 }
 
 test.each([
@@ -46,6 +49,12 @@ test.each([{}, { ...features, "skein-version": "0.4.0" }, { ...features, "skein-
   },
 );
 
+test("sends its version with every request", async () => {
+  const { api, userAgents } = await connect({});
+  await api.post("/services/create");
+  expect([...userAgents]).toEqual([`Skein/${version}`]);
+});
+
 test("names the upgrade if an older daemon lacks the route", async () => {
   const { api } = await connect({ ...features, "skein-version": "0.4.0" });
   await expect(api.post("/new")).rejects.toThrow("runs Skein 0.4.0, which lacks this command");
@@ -56,8 +65,8 @@ test("names the upgrade if the leader behind an upgraded daemon lacks the route"
   await expect(api.post("/new")).rejects.toThrow(/If the leader runs an older version.*skein machine upgrade/);
 });
 
-test.each(["0.4.0", "0.5.0"])("ends a deploy without a table if the leader has none (daemon %s)", async (version) => {
-  const { api } = await connect({ ...features, "skein-version": version });
+test.each(["0.4.0", "0.5.0"])("ends a deploy without a table if the leader has none (daemon %s)", async (daemon) => {
+  const { api } = await connect({ ...features, "skein-version": daemon });
   const subject = { stack: "shop", deployed: ["shop_web"], describeOther: () => "" };
   expect(await formatResultTable(api, subject)).toEqual({ text: "", down: [] });
 });

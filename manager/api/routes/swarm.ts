@@ -88,8 +88,8 @@ export async function updateSwarm(manager: ManagerBackend, call: Call): Promise<
 }
 
 /**
- * An unsupported CLI removes the cluster's name by omitting its label, which now keeps the name. Every `skein` CLI sends
- * an idempotency key and no user agent, and a supported CLI never omits the label.
+ * An unsupported CLI removes the cluster's name by omitting its label, which now keeps the name. Such a CLI sends
+ * an idempotency key and no user agent. A supported CLI never omits the label.
  */
 function rejectOutdatedCli(call: Call, requested: SwarmSpec, current: SwarmSpec): void {
   if (!hasIdempotencyKey(call) || "user-agent" in call.headers) return;
