@@ -1,5 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { until } from "../../../deploy/tools/until.ts";
+import { probeIntervalMs } from "../../../overlay-net/mesh/liveness.ts";
 import { findMember, servers } from "../../e2e/databases/patroni/shop.ts";
 import type { Case, DiskShop } from "./cases.ts";
 
@@ -48,6 +49,8 @@ async function makeLeader(shop: DiskShop, host: string): Promise<void> {
     if (leader !== undefined && leader !== host && !nodes.includes("Unreachable")) await restart(shop, leader);
     return leader === host;
   });
+  // A restarted manager is a witness of the fault only once it has probed the other nodes.
+  await shop.waitForWrites(servers, Date.now() + 2 * probeIntervalMs);
 }
 
 /** Exits with 1 unless PostgreSQL has rejected a connection. */
