@@ -93,7 +93,7 @@ export const partialFaults: readonly Case[] = [
     },
     { prepare: ({ lab }, host) => lab.takeSnapshot(host).then(() => setTimeout(20_000)) },
   ),
-  // These faults come last, because Raft's adaptive timeouts slow down elections for minutes afterwards.
+  // Packet loss comes last, because Raft's adaptive timeouts slow down elections for minutes afterwards.
   defineFault("flapping-link", flap),
   defineFault("flapping-leader", flap, { prepare: makeLeader }),
   defineFault("packet-loss", ({ lab }, host) => lab.drop(host, 30).then(() => setTimeout(faultMs)), {
