@@ -38,7 +38,7 @@ const unitIntegration: Part = {
   stage: "serial",
 };
 const unitSlow: Part = {
-  ...defineUnit("unit:slow", "the manual's examples, malformed input, slow links, host variants", ["slow"]),
+  ...defineUnit("unit:slow", "the manual's examples, takeovers, standby copies, malformed input, slow links", ["slow"]),
   stage: "serial",
 };
 

@@ -56,7 +56,11 @@ const slowFiles: readonly string[] = [
   "manager/io/rpc/malformed-messages.test.ts",
   "overlay-net/io/host-variants.test.ts",
   "raft/io/snapshot/transfer.test.ts",
+  "test/cluster/recovery/wrong-clock.test.ts",
+  "test/cluster/services/compose-takeover.test.ts",
   "test/cluster/services/restore-points.test.ts",
+  "test/cluster/services/standby.test.ts",
+  "test/cluster/services/volume-move.test.ts",
   "test/cluster/transport/slow-link.test.ts",
   "test/docs/examples.test.ts",
   "test/parser-limits/cli-parsers.test.ts",
@@ -81,6 +85,8 @@ function getProject(file: string, source: string): Project {
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
   // It starts managers, but every change to a stored type must run it.
   if (file === "test/releases/releases.test.ts") return "workflow";
+  // It starts the docker CLI hundreds of times.
+  if (file === "cli/test/gate-property.test.ts") return "integration";
   if (simulation.test(file)) return "simulation";
   if (!asynchronousCode.test(source)) return "sync";
   if (integration.test(file)) return processState.test(source) ? "isolated-integration" : "integration";
