@@ -70,7 +70,10 @@ async function printRecoveries({ api, terminal }: Context, { ServiceName }: Expl
   const copies = (await getIfAllowed(api, "/skein/v1/volumes")) ?? [];
   const lines = copies
     .filter(({ Services, Recovery }) => Recovery !== undefined && Services.includes(ServiceName))
-    .map(({ Hostname, Recovery }) => `The data on ${Hostname} is unavailable: ${Recovery}`);
+    .map(({ Hostname, Availability, Recovery }) => {
+      const firstChoice = Availability === "unreachable" ? `bring ${Hostname} back online; ` : "";
+      return `The data on ${Hostname} is unavailable: ${firstChoice}${Recovery}`;
+    });
   for (const line of new Set(lines)) terminal.print(`${escapeLine(line)}\n\n`);
 }
 

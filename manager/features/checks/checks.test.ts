@@ -63,7 +63,7 @@ test("reports a task that stays unready, and an outage if no task is ready", () 
     "warning: A task of db is not ready: the ready check of slot 2 on w1 fails: HTTP 503",
   ]);
   report({ ready: fail, primary: fail });
-  expect(listProblems(60_000)).toEqual([expect.stringContaining("error: db is not ready")]);
+  expect(listProblems(60_000)).toEqual([expect.stringContaining("error: db is not ready, and has no primary: ")]);
 });
 
 test("names the health check if that check makes a task unready", () => {

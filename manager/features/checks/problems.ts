@@ -28,8 +28,7 @@ export function findCheckProblems(view: View, service: Service, now: Instant): r
     .filter((task) => isReplica(task) && isRunning(task))
     .sort((left, right) => left.slot - right.slot);
   const unready = checkReadiness(view, spec.Name, running, now);
-  // If no task is ready, the missing primary is the same outage.
-  const primaryFinding = primary && unready?.level !== "error" && checkPrimary(view, spec.Name, running, now);
+  const primaryFinding = primary && checkPrimary(view, spec.Name, running, now);
   const toProblem = (kind: string, finding: Finding): Problem => ({
     id: `${kind}/${id}`,
     about: { kind: "service", id, name: spec.Name },
@@ -37,6 +36,11 @@ export function findCheckProblems(view: View, service: Service, now: Instant): r
     action: { kind: "logs" },
     ...finding,
   });
+  // If no task is ready, the missing primary is the same outage.
+  if (unready?.level === "error") {
+    const suffix = primaryFinding?.state === "no primary" ? ", and has no primary" : "";
+    return [toProblem("unready", { ...unready, title: unready.title + suffix })];
+  }
   return [
     ...(unready ? [toProblem("unready", unready)] : []),
     ...(primaryFinding ? [toProblem("primary", primaryFinding)] : []),

@@ -108,7 +108,7 @@ describe.runIf(hasMountNamespaces)("permissions for data commands", () => {
     await until("the down node", async () => (await world.request("GET", "/nodes/w1")).body.Status.State === "down");
     for (const name of Object.keys(callers))
       expect((await cli(name, "service explain shop_db")).stdout).toMatch(
-        /on w1 is unavailable: .*"skein service failover shop_db"/,
+        /on w1 is unavailable: bring w1 back online; .*"skein service failover shop_db"/,
       );
   });
 });
