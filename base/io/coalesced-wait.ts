@@ -29,6 +29,14 @@ export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
   });
 }
 
+/** Calls `work` in a loop, with a coalesced wait after each call, until the signal aborts. */
+export async function repeat(work: () => Promise<void>, delayMs: number, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    await work();
+    await waitCoalesced(delayMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
+  }
+}
+
 /** All waits of a loop share one listener, because adding and removing a listener costs more than the rest of a wait. */
 function watchSignal(signal: AbortSignal): void {
   if (watchedSignals.has(signal)) return;

@@ -13,11 +13,3 @@ export function wait(ms: number, signal: AbortSignal): Promise<void> {
     signal.addEventListener("abort", abort, { once: true });
   });
 }
-
-/** Calls `work` in a loop, with a delay after each call, until the signal aborts. */
-export async function repeat(work: () => Promise<void>, delayMs: number, signal: AbortSignal): Promise<void> {
-  while (!signal.aborted) {
-    await work();
-    await wait(delayMs, signal).catch(() => undefined); // `wait` rejects only if the signal aborts. The loop then ends anyway, so ignore the error.
-  }
-}

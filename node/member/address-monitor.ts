@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { getErrorMessage } from "../../base/error.ts";
-import { repeat } from "../../base/io/wait.ts";
+import { repeat } from "../../base/io/coalesced-wait.ts";
 import { formatAddressRepair, type MissingAddress } from "../../model/node/missing-address.ts";
 import { SkeinError } from "../../model/shared/error.ts";
 import type { Addresses } from "../host/address.ts";

@@ -7,9 +7,9 @@ import type { Row } from "./run.ts";
 
 /**
  * The delay before the measurement starts. V8 keeps compiling and collecting garbage for a while after the last
- * activity.
+ * activity, and skeind releases its memory once, after 60 to 75 idle seconds.
  */
-const settleSeconds = 60;
+const settleSeconds = 90;
 /** The measurement duration, which is long enough to include all work that runs once a minute. */
 const seconds = 120;
 const tasksByHost: Readonly<Record<string, number>> = { w1: 20, w2: 2 };

@@ -1,6 +1,5 @@
 import { getErrorMessage } from "../../../base/error.ts";
-import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
-import { wait } from "../../../base/io/wait.ts";
+import { repeat } from "../../../base/io/coalesced-wait.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import type { Log } from "../log.ts";
 import { DiskProbe, type DiskState, openDisk, tickMs } from "./disk-probe.ts";
@@ -36,6 +35,7 @@ export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   #engineDirectory: string | undefined;
   #checkCount = 0;
+  #tickTimer: NodeJS.Timeout | undefined;
   readonly #probes = new Map<string, DiskProbe>();
   #faults: Required<Omit<DiskFields, "exhaustedDisks">> = { hungDisks: [], readOnlyDisks: [] };
   #exhaustedDirectories: readonly string[] = [];
@@ -57,20 +57,13 @@ export class DiskMonitor {
   async run(signal: AbortSignal): Promise<void> {
     // A hung disk can block the check of the free space, and the engine.
     await Promise.all([
-      this.#repeat(() => this.check(), periodMs, signal),
-      this.#repeat(() => this.probe(signal), probePeriodMs, signal),
+      repeat(() => this.check(), periodMs, signal),
+      repeat(() => this.probe(signal), probePeriodMs, signal),
     ]);
   }
 
-  async #repeat(action: () => Promise<void>, delayMs: number, signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      await action();
-      await waitCoalesced(delayMs, signal).catch(() => undefined); // The wait rejects only when the signal aborts. The loop then ends anyway, so ignore the error.
-    }
-  }
-
   /** Writes to each disk, and resolves when every write has ended or hangs. */
-  async probe(signal: AbortSignal, tick = (): Promise<void> => wait(tickMs, signal)): Promise<void> {
+  async probe(signal: AbortSignal, tick = (): Promise<void> => this.#waitForTick()): Promise<void> {
     const { stateDir, diskOf = openDisk } = this.#options;
     const probes = this.#directories.map((directory) => {
       const probe =
@@ -81,10 +74,17 @@ export class DiskMonitor {
     const pending = new Set(probes);
     const ended = Promise.all(probes.map((probe) => probe.write().then(() => pending.delete(probe))));
     while (!signal.aborted && [...pending].some(({ state }) => state !== "hung")) {
-      await Promise.race([ended, tick().catch(() => undefined)]); // The wait rejects only when the signal aborts.
+      await Promise.race([ended, tick()]);
       for (const probe of pending) probe.tick();
     }
+    clearTimeout(this.#tickTimer); // Otherwise, every probe would wake an idle process a second time.
     this.#reportFaults();
+  }
+
+  #waitForTick(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#tickTimer = setTimeout(resolve, tickMs);
+    });
   }
 
   get #directories(): readonly string[] {

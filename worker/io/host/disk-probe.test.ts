@@ -29,8 +29,8 @@ async function setUp(faulty: "/engine" | "/state") {
 }
 
 test.each([
-  ["that completes no write", 1, 8],
-  ["without a counter of writes", undefined, 40],
+  ["that completes no write", 1, 41],
+  ["without a counter of writes", undefined, 200],
 ])("reports a hang of a disk %s, until its write ends", async (_, count, expectedTicks) => {
   const { disk, monitor, reports } = await setUp("/engine");
   const write = Promise.withResolvers<void>();
@@ -69,12 +69,22 @@ test("does not report a slow disk that keeps completing other writes", async () 
   const { disk, monitor, reports } = await setUp("/engine");
   const write = Promise.withResolvers<void>();
   let ticks = 0;
-  Object.assign(disk, { write: () => write.promise, countWrites: () => Math.floor(ticks / 7) });
+  Object.assign(disk, { write: () => write.promise, countWrites: () => Math.floor(ticks / 39) });
   await monitor.probe(signal, async () => {
-    if (++ticks === 200) write.resolve();
+    if (++ticks === 1_000) write.resolve();
   });
-  expect(ticks).toBeGreaterThanOrEqual(200);
+  expect(ticks).toBeGreaterThanOrEqual(1_000);
   expect(reports).toEqual([]);
+});
+
+test("reads no counter and leaves no timer when a write ends at once", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { disk, monitor } = await setUp("/state");
+  disk.countWrites = vi.fn();
+  await monitor.probe(signal);
+  expect(disk.countWrites).not.toHaveBeenCalled();
+  expect(vi.getTimerCount()).toBe(0);
 });
 
 test.each([

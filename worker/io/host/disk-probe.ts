@@ -11,9 +11,9 @@ export interface ProbedDisk {
 }
 
 /** The caller's interval for `tick`. Ticks are counted instead of time, so that a starved process sees no hang. */
-export const tickMs = 500;
+export const tickMs = 100;
 /** A disk hangs if it completes no write of any process. Without the counter, a busy disk looks the same for longer. */
-const hangTicks = { withCounter: 8, withoutCounter: 40 } as const;
+const hangTicks = { withCounter: 40, withoutCounter: 200 } as const;
 
 /** Detects a disk that hangs or rejects writes. */
 export class DiskProbe {
@@ -52,7 +52,7 @@ export class DiskProbe {
 
   async #write(): Promise<void> {
     this.#idleTicks = 0;
-    this.#writeCount = this.#disk.countWrites();
+    this.#writeCount = undefined; // Most writes end before the first tick, and never need the counter.
     try {
       await this.#disk.write();
       this.#mustBeWritable = true;

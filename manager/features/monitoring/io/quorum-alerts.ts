@@ -1,6 +1,6 @@
 import { nextBackoffDelay } from "../../../../base/backoff.ts";
 import { getErrorMessage } from "../../../../base/error.ts";
-import { repeat } from "../../../../base/io/wait.ts";
+import { repeat } from "../../../../base/io/coalesced-wait.ts";
 import type { Problem } from "../../../../model/api/live.ts";
 import { type Alert, listAlertReceivers } from "../../../../model/cluster/alert.ts";
 import { getHostname } from "../../../../model/node/description.ts";
