@@ -45,3 +45,9 @@ test("releases a small heap with a single garbage collection, and never forces o
   expect(actions("busy130 idle130 idle130 idle130 idle130 idle130", 30)).toBe("- collect+trim - - - -");
   expect(actions("idle130 idle110 idle100", 65)).toBe("on - off+trim");
 });
+
+test("releases a small growth after work, but not the memory that an idle process takes back", () => {
+  const idle = "idle108 idle108 idle108 idle108";
+  expect(actions(`idle100 ${idle} idle120`, 30)).toBe("collect+trim - - - - collect+trim");
+  expect(actions(`idle100 busy108 ${idle}`, 30)).toBe("collect+trim - - - - collect+trim");
+});

@@ -26,7 +26,11 @@ const memorySaverDurationInChecks = 2;
  */
 const minIdleChecks = 4;
 const maxIdleLoad = 0.05;
-const maxGrowthRatio = 1.05;
+/**
+ * The periodic checks of an idle node take back about 8% after each release. Releasing that part again would pause the
+ * process twice a minute, and double its CPU time.
+ */
+const maxGrowthRatio = { afterWork: 1.05, idle: 1.15 } as const;
 /** The pause grows with the heap. It takes about 1 ms of CPU time per MB, and must stay far below the election timeout. */
 const maxForcedHeapBytes = 64 * 1024 * 1024;
 
@@ -42,19 +46,22 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
   let bytesAfterLastRelease = 0;
   let memorySaverChecksLeft = 0;
   let idleChecks = 0;
+  let growthRatio: number = maxGrowthRatio.afterWork;
   const isHeapSmall = (): boolean => memory.heapBytes() <= maxForcedHeapBytes;
   const release = (): void => {
     if (isHeapSmall()) memory.collect();
     memory.trim();
     bytesAfterLastRelease = memory.residentBytes();
+    growthRatio = maxGrowthRatio.idle;
   };
   return () => {
     const isIdle = memory.load() < maxIdleLoad;
     idleChecks = isIdle ? idleChecks + 1 : 0;
+    if (!isIdle) growthRatio = maxGrowthRatio.afterWork;
     if (memorySaverChecksLeft === 0) {
       // The first release needs only one idle check, so that memory left over from startup is freed promptly.
       if (idleChecks < (bytesAfterLastRelease === 0 ? 1 : minIdleChecks)) return;
-      if (memory.residentBytes() <= bytesAfterLastRelease * maxGrowthRatio) return;
+      if (memory.residentBytes() <= bytesAfterLastRelease * growthRatio) return;
       if (isHeapSmall()) return release();
       memorySaverChecksLeft = memorySaverDurationInChecks;
       memory.setSaverMode(true);
