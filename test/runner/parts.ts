@@ -42,8 +42,8 @@ const unitSlow: Part = {
   stage: "serial",
 };
 
-const main = [...staticChecks, unitQuick, unitWorkflows, unitSimulation, mainSuite];
-const extended = [unitIntegration, ...extendedSuites];
+const main = [...staticChecks, unitQuick, unitWorkflows, mainSuite];
+const extended = [unitSimulation, unitIntegration, ...extendedSuites];
 const suites = [mainSuite, ...extendedSuites];
 
 /** Soak tests run at a small size by default, and at full size here (see `soakSize`). */
