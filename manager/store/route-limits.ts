@@ -1,5 +1,6 @@
 import { sum } from "../../base/collections.ts";
 import { getQuotaOwner } from "../../model/http/quota.ts";
+import { isReservation } from "../../model/http/reservation.ts";
 import { getAllHosts } from "../../model/http/route.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Service, SharedSpec } from "../../model/service/service.ts";
@@ -53,9 +54,12 @@ export function requireRoutesWithinLimits(view: IndexedView, spec: ServiceSpec, 
   const isSameOwner = (service: Service): boolean => getQuotaOwner(service.spec) === owner;
   const storedUrls = own !== undefined && isSameOwner(own) ? countUrls(own.spec) : 0;
   if (countUrls(spec) > Math.max(storedUrls, uncheckedUrls)) {
+    // A reservation repeats the URLs of a service, so reservations have their own count.
     const others = view
       .find("service", "trait", "routed")
-      .filter((other) => other.id !== own?.id && isSameOwner(other));
+      .filter(
+        (other) => other.id !== own?.id && isSameOwner(other) && isReservation(other.spec) === isReservation(spec),
+      );
     const count = countUrls(spec) + sum(others.map((other) => countUrls(other.spec)));
     if (count > maxUrls)
       throw invalid(

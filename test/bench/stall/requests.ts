@@ -1,5 +1,6 @@
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { limits } from "../../../model/shared/limit.ts";
+import { everyLoss } from "../../../model/shared/loss-names.ts";
 import type { Leader } from "./leader.ts";
 
 export interface RequestKind {
@@ -75,7 +76,8 @@ function stack(name: string, limit: number, getOptions: (index: number) => Servi
     await leader.send("progress", "GET", `${stackPath}/revisions/2`);
     await leader.send("export", "GET", `${stackPath}/revisions/2/specs`);
     await leader.send("list", "GET", "/services?status=true");
-    await leader.send("prune", "POST", `${stackPath}/deploy`, { Services: toServices(1, 2, getOptions), Prune: true });
+    const pruned = { Services: toServices(1, 2, getOptions), Prune: true };
+    await leader.send("prune", "POST", `${stackPath}/deploy?accept=${everyLoss}`, pruned);
   };
   return { name, limit, send };
 }
@@ -157,7 +159,7 @@ export const requestKinds: readonly RequestKind[] = [
   dryRun("services with release commands", limits.collectionSizeMax, () => ({
     labels: { "skein.release.command": "true" },
   })),
-  dryRun("services with 32 protected paths on 100 hosts", 200, (index) => toRoutes(index, 32, hosts)),
+  dryRun("services with 32 protected paths on 100 hosts", 32, (index) => toRoutes(index, 32, hosts)),
   dryRun("services that write to one volume", limits.collectionSizeMax, () => writer),
   dryRun("services with standby copies of one volume", limits.collectionSizeMax, () => standbyWriter),
   dryRun("services with a protected path on one host", limits.collectionSizeMax, (index) =>
@@ -166,7 +168,7 @@ export const requestKinds: readonly RequestKind[] = [
   networks("networks", {}),
   networks("encrypted networks with IPv6", { EnableIPv6: true, Options: { encrypted: "" } }),
   releaseUpdate(1_000),
-  stack("Stack: services with 32 protected paths on 100 hosts", 30, (index) => toRoutes(index, 32, hosts)),
+  stack("Stack: services with 32 protected paths on 100 hosts", 32, (index) => toRoutes(index, 32, hosts)),
   stack("Stack: services", 1_000, () => ({})),
   stack("Stack: services with a host each", 1_000, (index) => toRoutes(0, 1, [`shop${index}.example.test`])),
   stack("Stack: services with a protected path on one host", 1_000, (index) => toRoutes(index, 1, hosts.slice(0, 1))),

@@ -159,18 +159,24 @@ test("counts the removed routes and the warnings that would not fit into a revis
   ]);
 });
 
-test("rejects a stack with more than 100,000 URLs", { timeout: 60_000 }, async () => {
+describe("the limit of 100,000 URLs", () => {
   const hosts = Array.from({ length: 100 }, (_, index) => `h${index}.test`);
-  const toRoute = (name: string) =>
-    `skein.http.${name}.host=${hosts} skein.http.${name}.port=80 skein.http.${name}.path=/${name}`;
-  const toService = (key: string) => Array.from({ length: 32 }, (_, index) => toRoute(`${key}r${index}`)).join(" ");
-  const deploy = (length: number) =>
-    cluster.admin.deploy(
-      Object.fromEntries(Array.from({ length }, (_, index) => [`s${index}`, toService(`s${index}`)])),
-      { DryRun: true },
-    );
-  expect((await deploy(31)).Notes ?? []).toEqual([]);
-  await expect(deploy(32)).rejects.toThrow("would have 102400 URLs");
+  const toRoute = (name: string, settings: readonly string[]) =>
+    [`host=${hosts}`, "port=80", ...settings].map((setting) => `skein.http.${name}.${setting}`).join(" ");
+  const toService = (key: string, settings: readonly string[]) =>
+    Array.from({ length: 32 }, (_, index) => toRoute(`r${index}`, [`path=/${key}r${index}`, ...settings])).join(" ");
+  const toServices = (length: number, ...settings: readonly string[]) =>
+    Object.fromEntries(Array.from({ length }, (_, index) => [`s${index}`, toService(`s${index}`, settings)]));
+
+  test("rejects a stack with more URLs", async () => {
+    expect((await cluster.admin.deploy(toServices(31), { DryRun: true })).Notes ?? []).toEqual([]);
+    await expect(cluster.admin.deploy(toServices(32), { DryRun: true })).rejects.toThrow("would have 102400 URLs");
+  });
+
+  test("does not count a protected URL again while the deploy reserves it", async () => {
+    const services = { ...toServices(16, "allow=10.0.0.0/8"), site: toRoute("site", []) };
+    expect((await cluster.admin.deploy(services, { DryRun: true })).Notes ?? []).toEqual([]);
+  });
 });
 
 describe("history", () => {
