@@ -1,4 +1,4 @@
-import { repeat } from "../../../base/io/wait.ts";
+import { wait } from "../../../base/io/wait.ts";
 
 /** Makes numbered writes in the background, and records those that were acknowledged. */
 export class Writer {
@@ -8,14 +8,16 @@ export class Writer {
 
   /** `write` returns true if the write was acknowledged. */
   constructor(write: (id: string, attempt: number) => Promise<boolean>, intervalMs: number) {
-    let attempt = 0;
-    const writeNext = async (): Promise<void> => {
-      attempt += 1;
-      const id = `write-${attempt}`;
-      // A write through a host that is powered off throws.
-      if (await write(id, attempt).catch(() => false)) this.acknowledged.push(id);
+    const { signal } = this.#stopped;
+    const run = async (): Promise<void> => {
+      for (let attempt = 1; !signal.aborted; attempt += 1) {
+        const id = `write-${attempt}`;
+        // A write through a host that is powered off throws.
+        if (await write(id, attempt).catch(() => false)) this.acknowledged.push(id);
+        await wait(intervalMs, signal).catch(() => undefined); // The wait rejects only when the writer stops.
+      }
     };
-    this.#finished = repeat(writeNext, intervalMs, this.#stopped.signal);
+    this.#finished = run();
   }
 
   async stop(): Promise<void> {
