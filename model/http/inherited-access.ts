@@ -11,7 +11,7 @@ import {
   isRestriction,
   parseStoredRoutes,
 } from "./route.ts";
-import { RouteIndex } from "./route-index.ts";
+import { hasHost, RouteIndex } from "./route-index.ts";
 import { findAuthRoute } from "./route-options.ts";
 
 /*
@@ -28,8 +28,16 @@ interface Entry {
 /** The route that sets each restriction of a URL. */
 export type AccessSources<Source extends Entry = Entry> = ReadonlyMap<AccessKey, Source>;
 
-function getSetting({ labels, route }: Entry, key: AccessKey): string | undefined {
-  const value = labels[getRouteLabel(route.name, key)];
+/** Every host of a route reads the same settings. */
+const settingsByEntry = new WeakMap<Entry, ReadonlyMap<AccessKey, string | undefined>>();
+
+function getSetting(entry: Entry, key: AccessKey): string | undefined {
+  let settings = settingsByEntry.get(entry);
+  if (settings === undefined) {
+    settings = new Map(accessKeys.map((each) => [each, entry.labels[getRouteLabel(entry.route.name, each)]]));
+    settingsByEntry.set(entry, settings);
+  }
+  const value = settings.get(key);
   return value === "inherit" ? undefined : value;
 }
 
@@ -49,24 +57,24 @@ export function findAccessSources<Source extends Entry>(
   host: string,
 ): AccessSources<Source> {
   const chain = [entry, ...listRoutesAbove(settings, entry.route, host)];
-  return new Map(
-    accessKeys.flatMap((key) => {
-      const source = chain.find((each) => getSetting(each, key) !== undefined);
-      return source === undefined || getSetting(source, key) === "off" ? [] : [[key, source] as const];
-    }),
-  );
+  const sources = new Map<AccessKey, Source>();
+  for (const key of accessKeys) {
+    const source = chain.find((each) => getSetting(each, key) !== undefined);
+    if (source !== undefined && getSetting(source, key) !== "off") sources.set(key, source);
+  }
+  return sources;
 }
 
 function listRoutesAbove<Source extends Entry>(
   index: RouteIndex<Source>,
-  { hosts, path }: HttpRoute,
+  own: HttpRoute,
   host: string,
 ): readonly Source[] {
   // A wildcard never gets a request that a route of the host matches, and a route with the same URL is a rival.
-  const isExact = hosts.includes(host);
+  const isExact = hasHost(own, host);
   return index
-    .listMatches(host, path)
-    .filter(({ route }) => (route.hosts.includes(host) === isExact ? route.path.length < path.length : isExact));
+    .listMatches(host, own.path)
+    .filter(({ route }) => (hasHost(route, host) === isExact ? route.path.length < own.path.length : isExact));
 }
 
 /**

@@ -113,11 +113,15 @@ export class RouteIndex<Entry extends { readonly route: HttpRoute }> {
     const entries = this.#entriesByPrefix.get(prefix) ?? [];
     const [only] = entries;
     if (name === undefined || only === undefined) return [];
-    if (entries.length === 1) return indexHosts(only.route).names.has(name) ? entries : [];
+    if (entries.length === 1) return hasHost(only.route, name) ? entries : [];
     const hosts = this.#hostsByPrefix.get(prefix) ?? groupByHost(entries);
     this.#hostsByPrefix.set(prefix, hosts);
     return hosts.get(name) ?? [];
   }
+}
+
+export function hasHost(route: HttpRoute, host: string): boolean {
+  return indexHosts(route).names.has(host);
 }
 
 /** The proxy ignores case, and matches whole segments. */

@@ -10,7 +10,7 @@ import {
   isRestriction,
   parseStoredRoutes,
 } from "./route.ts";
-import { RouteIndex, type RouteUrl } from "./route-index.ts";
+import { hasHost, RouteIndex, type RouteUrl } from "./route-index.ts";
 
 export interface LabeledRoute {
   readonly labels: Labels;
@@ -33,7 +33,7 @@ export function listLabeledRoutes(labels: Labels): readonly LabeledRoute[] {
 
 /** Whether the route has exactly this host and path, as opposed to a wildcard or a shorter prefix. */
 export function hasUrl(route: HttpRoute, host: string, path: string): boolean {
-  return route.hosts.includes(host) && route.path.toLowerCase() === path.toLowerCase();
+  return hasHost(route, host) && route.path.toLowerCase() === path.toLowerCase();
 }
 
 interface WeakenedUrl extends RouteUrl {
