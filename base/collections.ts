@@ -44,3 +44,10 @@ export function takeTurns<Item>(items: readonly Item[], getOwner: (item: Item) =
 export function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0);
 }
+
+/** Keeps the first item of each key. */
+export function uniqueBy<Item>(items: readonly Item[], getKey: (item: Item) => string): Item[] {
+  const firsts = new Map<string, Item>();
+  for (const item of items) if (!firsts.has(getKey(item))) firsts.set(getKey(item), item);
+  return [...firsts.values()];
+}

@@ -1,4 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
+import { uniqueBy } from "../../base/collections.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
 import { isGlobal } from "../../model/cluster/replica.ts";
 import type { View } from "../../model/cluster/view.ts";
@@ -206,10 +207,14 @@ export function getSlotTask(view: View, service: ConfiguredService, slot: number
   const { id, spec } = service;
   const row = view.replica(id, slot);
   const replica = row !== undefined && keepsAnonymousVolumes(spec) ? row : undefined;
-  const anonymousVolumes = [...(replica?.mounts ?? []), ...(replica?.released ?? [])]
-    .filter(({ kind, target }) => kind === "anonymous" && isKeptTarget(target, spec.TaskTemplate, spec.Labels))
-    .filter(({ target }, index, all) => all.findIndex((other) => other.target === target) === index)
-    .map(({ kind, name, target }) => ({ kind, name, target }));
+  const kept = [...(replica?.mounts ?? []), ...(replica?.released ?? [])].filter(
+    ({ kind, target }) => kind === "anonymous" && isKeptTarget(target, spec.TaskTemplate, spec.Labels),
+  );
+  const anonymousVolumes = uniqueBy(kept, ({ target }) => target).map(({ kind, name, target }) => ({
+    kind,
+    name,
+    target,
+  }));
   return { ...getNextTask(service, slot), ...(anonymousVolumes.length > 0 && { anonymousVolumes }) };
 }
 

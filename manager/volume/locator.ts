@@ -1,3 +1,4 @@
+import { uniqueBy } from "../../base/collections.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getVolumeStoreId, isAnonymousVolumeName, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
@@ -131,8 +132,7 @@ export class VolumeLocator {
   }
 
   #listMounts(slot: number): readonly DataMount[] {
-    const mounts = listTaskMounts(getSlotTask(this.#view, this.#service, slot));
-    return mounts.filter(({ name }, index) => mounts.findIndex((other) => other.name === name) === index);
+    return uniqueBy(listTaskMounts(getSlotTask(this.#view, this.#service, slot)), ({ name }) => name);
   }
 
   /** False for a host path on a network file system, and for an anonymous volume without files. */

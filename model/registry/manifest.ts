@@ -1,3 +1,4 @@
+import { uniqueBy } from "../../base/collections.ts";
 import { type BlobDescriptor, type ImageContent, type ImagePlatform, isDigest, mediaTypes } from "../image/image.ts";
 import { imageLimits } from "../image/limits.ts";
 import { invalid } from "../shared/error.ts";
@@ -136,7 +137,7 @@ function parseDocument({ digest, text }: ManifestDocument): {
 }
 
 function deduplicateBlobs(blobs: readonly BlobDescriptor[]): readonly BlobDescriptor[] {
-  return blobs.filter(({ digest }, at) => blobs.findIndex((other) => other.digest === digest) === at);
+  return uniqueBy(blobs, ({ digest }) => digest);
 }
 
 function toObject(value: unknown): Readonly<Record<string, unknown>> {

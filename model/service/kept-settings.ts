@@ -102,8 +102,9 @@ function keepData(
   }
   // A database's command and environment variables belong to its version and its directories.
   if (isDatabase && kept.length > 0) return { spec: data, kept };
+  const [lostPaths, lostSources] = [new Set(lost.map(getPath)), new Set(lost.map(({ Source }) => Source))];
   const replaced = (mount: Mount): boolean =>
-    lost.some((each) => getPath(each) === getPath(mount) || (each.Source === mount.Source && isDataMount(mount)));
+    lostPaths.has(getPath(mount)) || (lostSources.has(mount.Source) && isDataMount(mount));
   const Mounts = [...(to.Mounts ?? []).filter((mount) => !replaced(mount)), ...lost];
   const spec = lost.length === 0 ? target : withContainer(target, { Mounts });
   if (describeRemovedMembers(data, spec) === undefined) return { spec, kept };
@@ -113,13 +114,15 @@ function keepData(
 
 /** A path may belong to the code, so a volume may move unless it is a database's. A writable host path is often only configuration. */
 function listLostMounts(data: ServiceSpec, target: ServiceSpec): readonly Mount[] {
-  const [own, others] = [data, target].map(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Mounts ?? []);
+  const [own = [], others = []] = [data, target].map(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Mounts);
+  const othersByLocation = Map.groupBy(others, getLocation);
+  const dataPaths = new Set(others.filter(isDataMount).map(getPath));
   const isDatabase = isDatabaseService(data);
-  return (own ?? []).filter(isDataMount).filter((mount) => {
-    const same = (others ?? []).filter((other) => getLocation(other) === getLocation(mount));
+  return own.filter(isDataMount).filter((mount) => {
+    const same = othersByLocation.get(getLocation(mount)) ?? [];
     if (same.some((other) => findReplacedDevice(mount, other) !== undefined)) return true;
     if (same.some((other) => getPath(other) === getPath(mount))) return false;
-    const isSwitched = others?.some((other) => isDataMount(other) && getPath(other) === getPath(mount)) === true;
+    const isSwitched = dataPaths.has(getPath(mount));
     return isDatabase || isSwitched || (mount.Type !== "bind" && same.length === 0);
   });
 }
@@ -273,8 +276,8 @@ function keepPublishAddresses(target: ServiceSpec, current: ServiceSpec): KeptRe
 
 /** An older retention rule would delete backups, so all settings stay. They are valid only for the same volumes. */
 function keepBackups(target: ServiceSpec, current: ServiceSpec): KeptResult {
-  const sources = listDataSources(target);
-  if (!listDataSources(current).every((source) => sources.includes(source))) return keepNothing(target);
+  const sources = new Set(listDataSources(target));
+  if (!listDataSources(current).every((source) => sources.has(source))) return keepNothing(target);
   const groups = [
     {
       matches: (label: string) => backupLabels.includes(label),

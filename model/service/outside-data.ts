@@ -22,8 +22,8 @@ export function omitIgnoredData<Data extends Pick<OutsideData, "path">>(
   data: readonly Data[],
   spec: Pick<ServiceSpec, "Labels">,
 ): readonly Data[] {
-  const ignoredPaths = listIgnoredPaths(spec);
-  return data.filter(({ path }) => !ignoredPaths.includes(toLabelPath(path)));
+  const ignoredPaths = new Set(listIgnoredPaths(spec));
+  return data.filter(({ path }) => !ignoredPaths.has(toLabelPath(path)));
 }
 
 /** Returns a phrase such as "/data/db (anonymous volume), /uploads (bind mount)". */

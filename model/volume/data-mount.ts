@@ -1,7 +1,7 @@
 import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
 import { classifyMount } from "../service/mount-kind.ts";
 import { isScratchPath } from "../service/mount-paths.ts";
-import { omitIgnoredData } from "../service/outside-data.ts";
+import { omitIgnoredData, volumeIgnoreLabel } from "../service/outside-data.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "../service/spec.ts";
 
 /**
@@ -30,13 +30,19 @@ export function isHostPath(name: string): boolean {
   return name.startsWith("/");
 }
 
+/** Planning one task reads its mounts dozens of times. */
+const dataMountsByList = new WeakMap<readonly Mount[], readonly DataMount[]>();
+
 /** Returns the named local volumes and the writable host paths. A name may be a template. */
 export function listSpecMounts({ ContainerSpec }: TaskSpec, Labels: ServiceSpec["Labels"] = {}): readonly DataMount[] {
-  return (ContainerSpec.Mounts ?? []).flatMap((mount) => {
-    const found = toDataMount(mount);
-    const isIgnored = found?.kind === "host-path" && omitIgnoredData([{ path: found.target }], { Labels }).length === 0;
-    return found === undefined || isIgnored ? [] : found;
-  });
+  const { Mounts } = ContainerSpec;
+  if (Mounts === undefined) return [];
+  const mounts = dataMountsByList.get(Mounts) ?? Mounts.flatMap((mount) => toDataMount(mount) ?? []);
+  dataMountsByList.set(Mounts, mounts);
+  if (Labels[volumeIgnoreLabel] === undefined) return mounts;
+  const entries = mounts.map(({ target }) => ({ path: target }));
+  const kept = new Set(omitIgnoredData(entries, { Labels }).map(({ path }) => path));
+  return mounts.filter(({ kind, target }) => kind !== "host-path" || kept.has(target));
 }
 
 function toDataMount(mount: Mount): DataMount | undefined {

@@ -49,11 +49,11 @@ export function listHiddenDirectories({ before: view, changed }: Transition): re
   return changed.flatMap(({ name, before, after }) => {
     const row = before && view.service(before.id);
     if (before === undefined || after === undefined || row === undefined) return [];
-    const known = before.spec.TaskTemplate.ContainerSpec.Mounts?.map(({ Target }) => normalizePath(Target)) ?? [];
+    const known = new Set(before.spec.TaskTemplate.ContainerSpec.Mounts?.map(({ Target }) => normalizePath(Target)));
     const added = (after.spec.TaskTemplate.ContainerSpec.Mounts ?? [])
       .filter((mount) => isDataMount(mount) && !hasFiles(view, mount.Source ?? ""))
       .map(({ Target }) => ({ path: normalizePath(Target) }))
-      .filter(({ path }) => !known.includes(path) && !isScratchPath(path));
+      .filter(({ path }) => !known.has(path) && !isScratchPath(path));
     return omitIgnoredData(added, after.spec).flatMap(({ path }): readonly Loss[] => {
       const [outer] = [...view.replicasOf(row.id)].flatMap(({ slot, nodeId }) =>
         listHoldingMounts(view, row, slot, nodeId)

@@ -1,4 +1,5 @@
 import { assertPresent } from "../../../base/assert.ts";
+import { uniqueBy } from "../../../base/collections.ts";
 import type { RestoreJob } from "../../../model/backup/job.ts";
 import { type BackupPart, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -212,7 +213,7 @@ function listWritable({ TaskTemplate }: ServiceSpec, volumes: readonly Mounted[]
 
 export function listSpecVolumes({ TaskTemplate, Labels }: ServiceSpec): readonly Mounted[] {
   const mounts = listSpecMounts(TaskTemplate, Labels).map(({ name, target }) => ({ source: name, path: target }));
-  return mounts.filter(({ source }, index) => mounts.findIndex((other) => other.source === source) === index);
+  return uniqueBy(mounts, ({ source }) => source);
 }
 
 /** Judges by the spec alone, which does not show the volumes of the image. */

@@ -112,18 +112,22 @@ function releaseUpdate(limit: number): RequestKind {
   return { name: "Dry run: updates with release commands of one image", limit, send };
 }
 
-function service(name: string, limit: number, getOptions: (count: number) => ServiceOptions): RequestKind {
+function service(
+  name: string,
+  limit: number,
+  getOptions: (count: number, version: number) => ServiceOptions,
+): RequestKind {
   const send = async (leader: Leader, count: number): Promise<void> => {
     const update = async (step: string, query: string): Promise<void> => {
       const { Version } = JSON.parse(await leader.send("inspect", "GET", "/services/shop_s0"));
       await leader.send(
         step,
         "POST",
-        `/services/shop_s0/update?version=${Version.Index}${query}`,
-        toSpec(0, 2, getOptions(count)),
+        `/services/shop_s0/update?version=${Version.Index}&accept=${everyLoss}${query}`,
+        toSpec(0, 2, getOptions(count, 2)),
       );
     };
-    await leader.send("create", "POST", "/services/create", toSpec(0, 1, getOptions(count)));
+    await leader.send("create", "POST", "/services/create", toSpec(0, 1, getOptions(count, 1)));
     await update("update", "");
     await update("rollback", "&rollback=previous");
     await leader.send("remove", "DELETE", "/services/shop_s0");
@@ -183,6 +187,13 @@ export const requestKinds: readonly RequestKind[] = [
     labels: Object.fromEntries(repeat(count, (index) => [`l${index}`, "x".repeat(90)])),
   })),
   service("volumes", limits.collectionSizeMax, (count) => ({ container: { Mounts: repeat(count, toMount) } })),
+  ...["volume", "bind"].map((Type) =>
+    service(`${Type} mounts that an update replaces`, limits.collectionSizeMax, (count, version) => {
+      const toSource = (index: number): string => `${Type === "bind" ? "/srv/" : ""}v${version}-${index}`;
+      const Mounts = repeat(count, (index) => ({ ...toMount(index), Type, Source: toSource(index) }));
+      return { container: { Mounts }, pendingReplicas: 1 };
+    }),
+  ),
   service("routes with 100 hosts", 32, (count) => toRoutes(1, count, hosts)),
   {
     name: "Service: replicas",
