@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { realClock } from "../../base/io/real.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { docker, lab, leader, managerNames, sleeper, splitLines, waitUntilHealthy } from "../e2e/harness/cluster.ts";
@@ -5,7 +6,8 @@ import { quantile, RestClient, serviceSpec } from "./rest-client.ts";
 import type { Row } from "./run.ts";
 
 const leaderRounds = 7;
-const workerRounds = 5;
+/** Each worker fails once, because new tasks avoid a node that keeps failing. */
+const workers = ["w1", "w2"];
 
 /** Powers off the leader's host, and measures the time until a write through another manager succeeds. */
 export async function leaderLoss(): Promise<readonly Row[]> {
@@ -35,28 +37,27 @@ export async function leaderLoss(): Promise<readonly Row[]> {
 export async function workerLoss(): Promise<readonly Row[]> {
   const times: number[] = [];
   await docker("m1", "service", "create", "--quiet", "--name", "survivor", "--replicas", "5", ...sleeper);
-  for (let round = 0; round < workerRounds; round += 1) {
+  for (const worker of workers) {
     await docker("m1", "service", "update", "--quiet", "--force", "--update-parallelism", "0", "survivor");
+    const hasTask = (await listTasks()).some((line) => line.startsWith(`${worker} Running`));
+    assert(hasTask, `${worker} must run a task before it fails`);
     const started = realClock.monotonic();
-    await lab.kill("w1");
+    await lab.kill(worker);
     await until({ what: "five tasks on other nodes", timeoutMs: 60_000, everyMs: 20 }, async () => {
-      const running = [
-        "ps",
-        "survivor",
-        "--filter",
-        "desired-state=running",
-        "--format",
-        "{{.Node}} {{.CurrentState}}",
-      ];
-      const rows = splitLines(await docker("m1", "service", ...running));
-      return rows.length === 5 && rows.every((line) => /^(m\d|w2) Running/.test(line));
+      const rows = await listTasks();
+      return rows.length === 5 && rows.every((line) => /^\w+ Running/.test(line) && !line.startsWith(worker));
     });
     times.push((realClock.monotonic() - started) / 1000);
-    await lab.start("w1");
+    await lab.start(worker);
     await waitUntilHealthy();
   }
   await docker("m1", "service", "rm", "survivor");
   return [row("worker lost → replacement running", times)];
+}
+
+async function listTasks(): Promise<readonly string[]> {
+  const options = ["--filter", "desired-state=running", "--format", "{{.Node}} {{.CurrentState}}"];
+  return splitLines(await docker("m1", "service", "ps", "survivor", ...options));
 }
 
 function row(what: string, times: readonly number[]): Row {
