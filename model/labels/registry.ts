@@ -51,6 +51,8 @@ export function validateServiceLabels(labels: Labels): void {
 
 /** Throws INVALID for a label whose value does not fit the rest of the spec. */
 export function validateLabelGroups(spec: ServiceSpec): void {
+  // The rules take a tenth of the leader's time for a write, and most services have no such label.
+  if (!Object.keys(spec.Labels).some((label) => label.startsWith(skeinLabelPrefix))) return;
   // A rollback restores a spec that `validateServiceLabels` of this version may never have seen.
   validateValues(serviceLabels, spec.Labels);
   for (const validate of labelRules) validate(spec);
