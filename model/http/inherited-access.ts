@@ -124,13 +124,20 @@ export function affectsOtherRoutes(spec: NamedSpec): boolean {
 }
 
 /** A route inherits within its stack. A preview also inherits from its parent, whose wildcard may cover its host. */
-export function listSourceStacks(spec: NamedSpec): readonly string[] {
+function listSourceStacks(spec: NamedSpec): readonly string[] {
   const stack = getStack(spec);
   const parent = splitPreviewStack(stack)?.parent;
   return parent === undefined ? [stack] : [stack, parent];
 }
 
 type StackIndexes = Readonly<Record<"settings" | "reservations", RouteIndex<Entry>>>;
+
+function hasRoutesAbove({ settings, reservations }: StackIndexes, route: HttpRoute): boolean {
+  return [settings, reservations].some(
+    (index) =>
+      index.mayHaveFallback(route.path) && route.hosts.some((host) => listRoutesAbove(index, route, host).length > 0),
+  );
+}
 
 /** Resolves inheritance among the routes of these services. */
 export class InheritedAccess {
@@ -154,6 +161,12 @@ export class InheritedAccess {
     return indexes;
   }
 
+  /** Whether one of these services has a route above a route of `spec`, and can therefore change its protection. */
+  reaches(spec: NamedSpec): boolean {
+    const stack = this.#getIndexes(spec);
+    return stack !== undefined && parseStoredRoutes(spec.Labels).some((route) => hasRoutesAbove(stack, route));
+  }
+
   /** Groups the route's hosts by their inherited restrictions. The first group has the first host. */
   list(spec: NamedSpec, route: HttpRoute): readonly Inheritance[] {
     const groups = this.#groupHosts(spec, route);
@@ -163,7 +176,7 @@ export class InheritedAccess {
 
   #groupHosts(spec: NamedSpec, route: HttpRoute): readonly Inheritance[] {
     const stack = this.#getIndexes(spec);
-    if (stack === undefined || isReservation(spec))
+    if (stack === undefined || isReservation(spec) || !hasRoutesAbove(stack, route))
       return [{ hosts: route.hosts, sources: new Map(), isClosed: false }];
     const entry = { labels: spec.Labels, route };
     const groups: (Inheritance & { readonly hosts: string[] })[] = [];

@@ -1,7 +1,13 @@
 import { expect, test } from "vitest";
 import { findAccessSources } from "./inherited-access.ts";
 import { RouteIndex } from "./route-index.ts";
-import { findServingRoute, type LabeledRoute, listLabeledRoutes, listWeakenedUrls } from "./serving-route.ts";
+import {
+  findServingRoute,
+  type LabeledRoute,
+  listLabeledRoutes,
+  listWeakenedUrls,
+  listWeakenedUrlsPausably,
+} from "./serving-route.ts";
 
 const paths = ["/", "/a", "/A/b", "/ab"];
 const urls = ["a.test", "b.test", "*.test", "a.other"].flatMap((host) =>
@@ -53,4 +59,9 @@ test("reports a weakened URL exactly if a scan of all URLs finds one", () => {
       check([guarded], [], [open]);
       check([], [open], [guarded]);
     }
+});
+
+test("can pause after the URLs of each protected route", () => {
+  const pauses = [...listWeakenedUrlsPausably(protectedRoutes, publicRoutes, [])];
+  expect(pauses).toHaveLength(protectedRoutes.length);
 });

@@ -25,6 +25,7 @@ export class RouteIndex<Entry extends { readonly route: HttpRoute }> {
   /** The indexed prefixes of each path that was looked up, longest first. */
   readonly #prefixesByPath = new Map<string, readonly string[]>();
   #sortedPrefixes: readonly string[] | undefined;
+  #hasWildcard: boolean | undefined;
 
   constructor(entries: readonly Entry[]) {
     this.#entriesByPrefix = Map.groupBy(entries, ({ route }) => toPrefix(route.path));
@@ -52,6 +53,14 @@ export class RouteIndex<Entry extends { readonly route: HttpRoute }> {
     return this.#listPrefixes(path).flatMap((prefix) => this.#entriesByPrefix.get(prefix) ?? []);
   }
 
+  /** False if only a route with the same host and path can match a URL with this path. Does not depend on the hosts. */
+  mayHaveFallback(path: string): boolean {
+    const prefixes = this.#listPrefixes(path);
+    if (prefixes.some((prefix) => prefix !== toPrefix(path))) return true;
+    this.#hasWildcard ??= [...this.#entriesByPrefix.values()].flat().some(({ route }) => hasWildcard(route));
+    return prefixes.length > 0 && this.#hasWildcard;
+  }
+
   /** Returns the routes of any host that start within this path, and have a longer path. */
   listBelow(path: string): readonly Entry[] {
     this.#sortedPrefixes ??= [...this.#entriesByPrefix.keys()].sort();
@@ -72,8 +81,7 @@ export class RouteIndex<Entry extends { readonly route: HttpRoute }> {
    */
   *listUrls(route: HttpRoute): Generator<RouteUrl> {
     const below = this.listBelow(route.path);
-    const hasWildcard = route.hosts.some((host) => host.startsWith("*"));
-    const others = hasWildcard ? [...this.listAbove(route.path), ...below] : below;
+    const others = hasWildcard(route) ? [...this.listAbove(route.path), ...below] : below;
     for (const host of route.hosts) {
       yield { host, path: route.path };
       const wildcard = getCoveringWildcard(host) ?? host;
@@ -122,6 +130,10 @@ export class RouteIndex<Entry extends { readonly route: HttpRoute }> {
 
 export function hasHost(route: HttpRoute, host: string): boolean {
   return indexHosts(route).names.has(host);
+}
+
+export function hasWildcard({ hosts }: HttpRoute): boolean {
+  return hosts.some((host) => host.startsWith("*"));
 }
 
 /** The proxy ignores case, and matches whole segments. */

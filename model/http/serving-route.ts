@@ -1,4 +1,5 @@
 import { isInRange, parseIpRange } from "../../base/ip/range.ts";
+import { complete, type Pausable } from "../../base/pausable.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { getCoveringWildcard } from "./claims.ts";
 import { findAccessSources, indexAccessSettings } from "./inherited-access.ts";
@@ -10,7 +11,7 @@ import {
   isRestriction,
   parseStoredRoutes,
 } from "./route.ts";
-import { hasHost, RouteIndex, type RouteUrl } from "./route-index.ts";
+import { hasHost, hasWildcard, RouteIndex, type RouteUrl } from "./route-index.ts";
 
 export interface LabeledRoute {
   readonly labels: Labels;
@@ -53,6 +54,15 @@ export function listWeakenedUrls(
   after: readonly LabeledRoute[],
   others: readonly LabeledRoute[],
 ): readonly WeakenedUrl[] {
+  return complete(listWeakenedUrlsPausably(before, after, others));
+}
+
+/** Like `listWeakenedUrls`, for the routes of a whole stack. */
+export function* listWeakenedUrlsPausably(
+  before: readonly LabeledRoute[],
+  after: readonly LabeledRoute[],
+  others: readonly LabeledRoute[],
+): Pausable<readonly WeakenedUrl[]> {
   const describe = ({ labels, route }: LabeledRoute): string =>
     JSON.stringify([route.hosts, route.path, accessKeys.map((key) => labels[getRouteLabel(route.name, key)])]);
   const isSame = before.length === after.length && before.map(describe).join() === after.map(describe).join();
@@ -73,14 +83,18 @@ export function listWeakenedUrls(
       if (keys.length > 0) weakened.push({ host, path, source, fallback, keys });
     }
   };
-  for (const source of before.filter(isProtected)) check(source, updated.listUrls(source.route));
+  for (const source of before.filter(isProtected)) {
+    check(source, updated.listUrls(source.route));
+    yield;
+  }
   // An unchanged route can lose a URL only to a new route. A new route with a shorter prefix wins only against a wildcard.
   for (const source of others.filter(isProtected)) {
-    const { path, hosts } = source.route;
-    const isWildcard = hosts.some((host) => host.startsWith("*"));
+    const { path } = source.route;
+    const isWildcard = hasWildcard(source.route);
     const above = added.listAbove(path).filter(({ route }) => isWildcard || route.path.length === path.length);
     if ([...above, ...added.listBelow(path)].some((rival) => isLessRestricted(rival, source)))
       check(source, added.listUrls(source.route));
+    yield;
   }
   return weakened;
 }

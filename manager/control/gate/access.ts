@@ -3,7 +3,7 @@ import { flatMapPausably, type Pausable } from "../../../base/pausable.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { findAccessSources, indexAccessSettings } from "../../../model/http/inherited-access.ts";
-import { type LabeledRoute, listLabeledRoutes, listWeakenedUrls } from "../../../model/http/serving-route.ts";
+import { type LabeledRoute, listLabeledRoutes, listWeakenedUrlsPausably } from "../../../model/http/serving-route.ts";
 import { parsePublishOn, publishOnLabel } from "../../../model/labels/load-balancing.ts";
 import { getRoutes, listUrlSharers } from "../../store/routes.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
@@ -28,7 +28,7 @@ function* listOpenedRoutes({ before: view, changed }: Transition): Pausable<read
   const old = yield* flatMapPausably(routed, listPreviousRoutes);
   const updated = yield* flatMapPausably(routed, ({ after }) => listLabeledRoutes(after?.spec.Labels ?? {}));
   const others = yield* flatMapPausably(sharers, listLabeledRoutes);
-  const weakened = listWeakenedUrls(old, updated, others);
+  const weakened = yield* listWeakenedUrlsPausably(old, updated, others);
   if (weakened.length === 0) return [];
   const settings = indexAccessSettings([...updated, ...others]);
   // A route can have 100 hosts, so each route reports only its first URL for the same cause.

@@ -184,3 +184,46 @@ test("reads and updates only the affected service in a cluster with 1,000 routes
   expect([...read]).toEqual([id]);
   expect(part.changedSince(version)).toEqual(new Set([`routes/${id}`, "proxyFile/certificate/acme/s7.test"]));
 });
+
+test("rebuilds only the routes below a changed restriction", () => {
+  const paths = { admin: "/admin", reports: "/admin/reports", shop: "/shop" };
+  for (const [name, path] of Object.entries(paths)) scenario.run(`create ${name} ${route("a.test", `path=${path}`)}`);
+  scenario.run(`create other ${route("b.test", "path=/admin/reports")}`);
+  isCompared = false;
+  const { state } = scenario.world;
+  const read = new Set<string | undefined>();
+  const getService = state.service.bind(state);
+  const onApplied = scenario.world.onApplied;
+  scenario.world.onApplied = (changes) => {
+    state.service = (id) => {
+      read.add(getService(id)?.spec.Name);
+      return getService(id);
+    };
+    onApplied(changes);
+    state.service = getService;
+  };
+  scenario.run("update admin skein.http.allow=10.0.0.0/8");
+  expect(read).toEqual(new Set(["admin", "reports"]));
+});
+
+const urls = ["a.test", "*.test", "b.test,a.test", "b.test"].flatMap((host) =>
+  ["/", "/a", "/A/b"].map((path) => ({ host, path })),
+);
+
+test.each(urls)("updates every route that inherits from $host and $path as a new leader would", ({ host, path }) => {
+  const isRival = (other) => other.path === path && other.host.split(",").some((each) => host.includes(each));
+  for (const other of urls.filter((each) => !isRival(each))) {
+    scenario.run(`create other replicas=0 ${route(other.host, `path=${other.path}`)}`);
+    scenario.runAll(
+      `create source replicas=0 ${route(host, `path=${path}`, "allow=10.0.0.0/8")}`,
+      "update source skein.http.allow=10.0.0.0/16",
+      "update source skein.http.allow=off",
+      "update source skein.http.allow=10.0.0.0/24",
+      "update source skein.http.host=c.other",
+      `update source skein.http.host=${host}`,
+      "rm source",
+      "rm other",
+    );
+    expect(listItems("routes")).toEqual([]);
+  }
+});

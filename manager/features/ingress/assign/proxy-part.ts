@@ -1,12 +1,6 @@
 import { isIngressNode, isSelectedForIngress } from "../../../../model/http/ingress-node.ts";
-import {
-  affectsOtherRoutes,
-  getInheritedAccess,
-  type InheritedAccess,
-  listSourceStacks,
-} from "../../../../model/http/inherited-access.ts";
+import { affectsOtherRoutes, getInheritedAccess, InheritedAccess } from "../../../../model/http/inherited-access.ts";
 import type { DownNodeItem, WitnessItem } from "../../../../model/http/proxy-items.ts";
-import { stackLabel } from "../../../../model/labels/affinity.ts";
 import { awaitsEncryption } from "../../../../model/network/encryption.ts";
 import type { Node } from "../../../../model/node/node.ts";
 import type { Service } from "../../../../model/service/service.ts";
@@ -58,7 +52,7 @@ export class ProxyPart implements ProxyAssignments {
     const { version } = this.#part;
     const serviceIds = new Set([...changedServices].filter((id) => this.#fileIdsByService.has(id)));
     let hasNewSelection = false;
-    const stacksWithNewAccess = new Set<string>();
+    const accessChanges: Service[] = [];
     for (const change of changes) {
       if (change.table === "task") continue; // `changedServices` covers changes of the backends.
       if (change.table === "cluster") this.#witnesses = undefined; // A node serves only once it encrypts.
@@ -69,16 +63,15 @@ export class ProxyPart implements ProxyAssignments {
           if (getWitnessFingerprint(change.row) !== getWitnessFingerprint(change.before)) this.#witnesses = undefined;
         } else if (change.table === "service") {
           if (getRoutes(change.row).length + getRoutes(change.before).length > 0) serviceIds.add(asId(change.id));
-          for (const { spec } of listAccessChanges(change.before, change.row))
-            stacksWithNewAccess.add(spec.Labels[stackLabel] ?? "");
+          accessChanges.push(...listAccessChanges(change.before, change.row));
         } else for (const { id } of findFileUsers(view, change)) serviceIds.add(id);
       });
     }
-    if (stacksWithNewAccess.size > 0) {
+    if (accessChanges.length > 0) {
       const routed = view.find("service", "trait", "routed");
       this.#access = getInheritedAccess(routed);
-      for (const { id, spec } of routed)
-        if (listSourceStacks(spec).some((stack) => stacksWithNewAccess.has(stack))) serviceIds.add(id);
+      const changedAccess = new InheritedAccess(accessChanges.map(({ spec }) => spec));
+      for (const { id, spec } of routed) if (!serviceIds.has(id) && changedAccess.reaches(spec)) serviceIds.add(id);
     }
     this.#refresh(view, serviceIds);
     return this.#part.version !== version || (hasNewSelection && !this.#isEmpty);
