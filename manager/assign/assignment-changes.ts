@@ -146,8 +146,9 @@ export class AssignmentChanges {
   #collectServiceChange(row: Service | undefined, before: Service | undefined): void {
     for (const move of this.#view.switches())
       if (isMoveActive(move) && move.serviceId === row?.id) this.own.add(move.to);
-    for (const service of [row, before]) {
-      if (service === undefined || getServiceFingerprint(row) === getServiceFingerprint(before)) continue;
+    const isChanged = before === undefined || getServiceFingerprint(row) !== getServiceFingerprint(before);
+    for (const service of isChanged ? [row, before] : []) {
+      if (service === undefined) continue;
       this.#markService(
         service.id,
         getNetworks(getServingService(service)).map(({ Target }) => asId(Target)),

@@ -18,5 +18,5 @@ export function cleanPath(path: string): string {
 }
 
 export function byteLength(text: string): number {
-  return new TextEncoder().encode(text).length;
+  return Buffer.byteLength(text);
 }

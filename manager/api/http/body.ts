@@ -7,7 +7,7 @@ import type { Call } from "../call.ts";
 import { parseJsonInChunks } from "./json-chunks.ts";
 
 const chunkLength = 128 * 1024;
-/** The results of `prepareJson`. Each function returns the value, or throws. */
+/** The results of `prepareJson` and `peekJson`. Each function returns the value, or throws. */
 const preparedBodies = new WeakMap<Uint8Array, () => unknown>();
 
 /** Parses the JSON body by Docker's rules, treating an empty body as an empty object. Throws BAD_REQUEST. */
@@ -28,6 +28,13 @@ export function readJson(call: Call): unknown {
   } catch (error) {
     throw toBadRequest(error);
   }
+}
+
+/** Like `readJson`, for a caller that leaves the value unchanged. The next `readJson` returns it without parsing. */
+export function peekJson(call: Call): unknown {
+  const value = readJson(call);
+  preparedBodies.set(call.body, () => value);
+  return value;
 }
 
 /** Like `readJson`, for a body that is known to be JSON. */

@@ -1,6 +1,6 @@
 import { asArray, asObject, asString, getField } from "../../../base/json.ts";
 import type { Call } from "../call.ts";
-import { readJson } from "../http/body.ts";
+import { peekJson } from "../http/body.ts";
 import type { LocalContext } from "../local-route.ts";
 
 const predefinedNames: readonly string[] = ["bridge", "host", "none"];
@@ -11,7 +11,7 @@ const engineIdPattern = /^[0-9a-f]{64}$/;
  * ID, but it differs between nodes, so the leader cannot resolve it. The leader then authorizes the name as usual.
  */
 export async function withPredefinedNetworkNames({ engine }: LocalContext, call: Call): Promise<Call> {
-  const spec = asObject(readJson(call));
+  const spec = asObject(peekJson(call));
   const task = asObject(spec["TaskTemplate"]);
   const getTarget = (attachment: unknown): string => asString(getField(attachment, "Target"));
   const targets = [spec, task].flatMap((parent) => asArray(parent["Networks"])).map(getTarget);

@@ -38,13 +38,13 @@ export const serviceCommands = {
     ],
     access: authorizeCreateService,
     audit: { table: "service", action: "service create", getDetails: describeRequestedSpec },
-    apply: (draft, command, context) => {
+    *apply(draft, command, context) {
       shareImage(draft, command, context);
       const result = createService(draft, command, context);
       removeUnneededReservations(draft, command.spec.Labels[stackLabel], context);
       recordComposeOrigin(draft, result.id, command.composeFile);
       recordSharedNames(draft, { ...command, id: result.id }, context.now);
-      const losses = gateService(draft, result.id, command, context);
+      const losses = yield* gateService(draft, result.id, command, context);
       settleLeftData(draft, result.id);
       return { ...result, warnings: [...losses, ...result.warnings] };
     },
@@ -57,12 +57,12 @@ export const serviceCommands = {
       action: ({ rollback }) => (rollback ? "service rollback" : "service update"),
       getDetails: describeRequestedSpec,
     },
-    apply: (draft, command, context) => {
+    *apply(draft, command, context) {
       shareImage(draft, command, context);
       const result = updateService(draft, command, context);
       recordComposeOrigin(draft, command.id, command.composeFile);
       recordSharedNames(draft, command, context.now);
-      const losses = command.rollback ? [] : gateService(draft, command.id, command, context);
+      const losses = command.rollback ? [] : yield* gateService(draft, command.id, command, context);
       return { ...result, warnings: [...losses, ...result.warnings] };
     },
   },
@@ -70,11 +70,14 @@ export const serviceCommands = {
     routes: [{ method: "DELETE", path: "/services/:id", role: "deploy", parse: parseServiceId, respond: respondOk }],
     access: requireOwnService,
     audit: { table: "service", action: "service rm" },
-    apply: (draft, command, context) => {
+    *apply(draft, command, context) {
       const result = removeServiceAndCloseRoutes(draft, command, context);
       // A stack revision has already passed the gate as a whole.
       if (context.execute === undefined) recordLeftData(draft, command.id, context.now);
-      return { ...result, warnings: [...gateService(draft, command.id, command, context), ...result.warnings] };
+      return {
+        ...result,
+        warnings: [...(yield* gateService(draft, command.id, command, context)), ...result.warnings],
+      };
     },
   },
   stopService: {

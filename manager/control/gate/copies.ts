@@ -50,6 +50,7 @@ const protections: readonly Protection[] = [
 
 /** Lists the data that stays in use, but loses its backups or its standby copy. Another service may take them over. */
 export function listLostCopies({ before: view, services, changed }: Transition): readonly Loss[] {
+  if (changed.every(({ before }) => before === undefined)) return [];
   const specs = services.flatMap(({ after }) => after?.spec ?? []);
   const used = new Set(
     specs

@@ -18,8 +18,10 @@ import { listLostVariables } from "./variables.ts";
  */
 export function* listLosses(transition: Transition): Pausable<readonly Loss[]> {
   const { changed } = transition;
+  const lostData = listLostData(transition);
+  yield;
   return [
-    ...listLostData(transition),
+    ...lostData,
     ...changed.flatMap((change) => listPrunedData(transition, change)),
     ...listLostAnonymousVolumes(transition),
     ...listHiddenDirectories(transition),

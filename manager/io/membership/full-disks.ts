@@ -55,6 +55,8 @@ export class FullDiskGuard {
   readonly #status: () => Members;
   readonly #view: () => View;
   readonly #pending = new Set<AbortController>();
+  /** Raft reports every change of a disk to `check`, so commands usually need not collect the status. */
+  #mayHaveFullDisks = true;
 
   constructor(status: () => Members, view: () => View) {
     this.#status = status;
@@ -63,7 +65,7 @@ export class FullDiskGuard {
 
   /** Runs `submit`. If the command cannot be committed, throws SkeinError UNAVAILABLE instead. */
   async run<Result>(submit: (signal: AbortSignal) => Promise<Result>, signal: AbortSignal): Promise<Result> {
-    const disks = this.#describeBlockingDisks();
+    const disks = this.#mayHaveFullDisks ? this.#describeBlockingDisks() : undefined;
     if (disks !== undefined) throw new SkeinError("UNAVAILABLE", { reason: `failed to store the change: ${disks}` });
     const pending = new AbortController();
     // Every command passes through here, and a listener is cheaper than AbortSignal.any.
@@ -89,6 +91,7 @@ export class FullDiskGuard {
 
   #describeBlockingDisks(): string | undefined {
     const status = this.#status();
+    this.#mayHaveFullDisks = status.members.some(({ fullDirectory }) => fullDirectory !== undefined);
     return isQuorumBlockedByFullDisks(status) ? describeFullManagers(status, this.#view()) : undefined;
   }
 }

@@ -34,7 +34,8 @@ export function parseDeclared<Declared extends Declaration>(
 
 /** Throws INVALID with the name of the label. */
 export function parseLabel<Name extends LabelName>(labels: Labels, name: Name): LabelValue<Name> {
-  return parseDeclared(declarations[name], labels[name], `label ${name}`);
+  const text = labels[name];
+  return text === undefined ? getDefault(name) : parseDeclared(declarations[name], text, `label ${name}`);
 }
 
 /** Treats an invalid value as absent, because another version of Skein may have stored it. */
@@ -52,8 +53,12 @@ export function getSetLabel<Name extends LabelName>(labels: Labels, name: Name):
   return name in labels ? getLabel(labels, name) : undefined;
 }
 
+/** Every write of a service reads dozens of absent labels. */
+const defaults = new Map<LabelName, unknown>();
+
 export function getDefault<Name extends LabelName>(name: Name): LabelValue<Name> {
-  return parseLabel({}, name);
+  if (!defaults.has(name)) defaults.set(name, parseDeclared(declarations[name], undefined, `label ${name}`));
+  return defaults.get(name) as LabelValue<Name>; // The line above stores each value under its own name.
 }
 
 export function findDeclaration(table: LabelTable, name: string): Declaration | undefined {
