@@ -41,7 +41,7 @@ export function getRecheckTime({ healthProbe }: ProbedTask): MonotonicTime {
   return healthProbe.hasPassed && at > healthProbe.firstPassedAt + times.updateMonitorMs ? never : at;
 }
 
-/** A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. It stops no traffic. */
+/** A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. */
 export function getRecheckFailure({ healthProbe }: ProbedTask): CheckResult | undefined {
   if (healthProbe?.firstPassedAt === undefined || healthProbe.hasPassed) return undefined;
   return healthRecheckFailure;

@@ -12,7 +12,12 @@ import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "../../model/shared/id.ts";
 import { claimsStorage, isStoppingCandidate } from "../../model/task/backends.ts";
-import { awaitsFirstPrimary, passesPrimaryCheck, withholdsTraffic } from "../../model/task/checks.ts";
+import {
+  awaitsFirstPrimary,
+  failsHealthRecheck,
+  passesPrimaryCheck,
+  withholdsTraffic,
+} from "../../model/task/checks.ts";
 import { getContainerDnsNames } from "../../model/task/dns-names.ts";
 import { isCommand } from "../../model/task/role.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
@@ -288,6 +293,7 @@ function getRecordsFingerprint(task: Task | undefined): string {
   return JSON.stringify([
     role,
     withholdsTraffic(task.status.checks),
+    failsHealthRecheck(task),
     primarySince,
     awaitsFirstPrimary(task),
     task.role.kind === "canary" && (task.role.receivesTraffic ? "canary" : "hidden canary"),

@@ -4,7 +4,13 @@ import { isMember } from "../service/members.ts";
 import { mountsData } from "../service/mount-kind.ts";
 import type { Service } from "../service/service.ts";
 import { hasDataMounts } from "../volume/data-mount.ts";
-import { awaitsFirstPrimary, getTaskChecks, passesPrimaryCheck, withholdsTraffic } from "./checks.ts";
+import {
+  awaitsFirstPrimary,
+  failsHealthRecheck,
+  getTaskChecks,
+  passesPrimaryCheck,
+  withholdsTraffic,
+} from "./checks.ts";
 import { compareByAge, isAssigned, isDesiredAlive, isLive, mayBeRunning, type Task } from "./task.ts";
 import { getTrafficRole, type TrafficRole, wasLastRunning } from "./traffic-role.ts";
 
@@ -34,6 +40,9 @@ export function selectBackends(service: Service, tasks: readonly Task[]): readon
  */
 function selectReadyTasks(tasks: readonly Task[]): readonly Task[] {
   const ready = tasks.filter(isBackend);
+  // One failed health check must not take the last tasks of a service offline.
+  const healthy = ready.filter((task) => !failsHealthRecheck(task));
+  if (healthy.length > 0) return healthy;
   return ready.length > 0 ? ready : listUnreplacedTasks(tasks).filter((task) => !withholdsTraffic(task.status.checks));
 }
 

@@ -58,9 +58,13 @@ export const healthRecheckFailure: CheckResult = {
   keepsTraffic: true,
 };
 
+export function failsHealthRecheck({ status }: Pick<Task, "status">): boolean {
+  return status.checks?.ready?.output === healthRecheckFailure.output;
+}
+
 /** Names the check that makes the task unready. */
-export function getUnreadyCheckName({ status }: Pick<Task, "status">): string {
-  return status.checks?.ready?.output === healthRecheckFailure.output ? "health check" : "ready check";
+export function getUnreadyCheckName(task: Pick<Task, "status">): string {
+  return failsHealthRecheck(task) ? "health check" : "ready check";
 }
 
 /** Returns undefined unless the task fails its `ready` check. */

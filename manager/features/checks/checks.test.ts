@@ -74,6 +74,16 @@ test("names the health check if that check makes a task unready", () => {
   expect(cause).toBe("the health check still fails after 1m: it passed only at first");
 });
 
+test("sends traffic to a task whose health check passed only at first if no other task is healthy", () => {
+  script = new ScenarioRunner();
+  run("create db replicas=2", "work");
+  const listSlots = () => selectBackends(getService(), [getTask(1), getTask(2)]).map(({ slot }) => slot);
+  report({ ready: healthRecheckFailure }, {});
+  expect(listSlots()).toEqual([2]);
+  report({ ready: healthRecheckFailure }, { ready: healthRecheckFailure });
+  expect(listSlots()).toEqual([1, 2]);
+});
+
 test("reports a missing primary and two primaries, but not a switchover", () => {
   report({ ready: pass, primary: fail }, { ready: pass, primary: fail });
   expect(listProblems(10_000)).toEqual([]);

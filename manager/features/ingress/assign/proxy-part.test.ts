@@ -3,6 +3,7 @@ import { assertPresent } from "../../../../base/assert.ts";
 import type { Change } from "../../../../model/cluster/view.ts";
 import { asId } from "../../../../model/shared/id.ts";
 import type { AssignmentItem } from "../../../../model/task/assignment.ts";
+import { healthRecheckFailure } from "../../../../model/task/checks.ts";
 import { type AffectedNodes, Assigner } from "../../../assign/assigner.ts";
 import { managerFeatures } from "../../../control/test/features.ts";
 import { passwordFile, RouteScenario, route } from "../../../plan/scenario/routes.ts";
@@ -226,4 +227,13 @@ test.each(urls)("updates every route that inherits from $host and $path as a new
     );
     expect(listItems("routes")).toEqual([]);
   }
+});
+
+test("takes a task out of its route when its health check fails after an early success", () => {
+  scenario.runAll(`create web replicas=2 ${route("a.test")}`, "work");
+  expect(listBackendPorts()).toHaveLength(2);
+  const [{ id: taskId, nodeId }] = scenario.world.state.tasks();
+  const report = { taskId, state: "running", timestamp: 0, message: "", checks: { ready: healthRecheckFailure } };
+  scenario.world.observe({ kind: "reports", nodeId, reports: [report] });
+  expect(listBackendPorts()).toHaveLength(1);
 });
