@@ -40,6 +40,8 @@ export function hasUrl(route: HttpRoute, host: string, path: string): boolean {
 interface WeakenedUrl extends RouteUrl {
   /** The route that sets the lost restriction. The URL can belong to a route below it. */
   readonly source: LabeledRoute;
+  /** The route that serves the URL before the change. */
+  readonly current: LabeledRoute;
   readonly fallback: LabeledRoute;
   /** The restrictions of `source` that the URL loses. */
   readonly keys: readonly AccessKey[];
@@ -80,7 +82,7 @@ export function* listWeakenedUrlsPausably(
       if (held.length === 0) continue;
       const successors = findAccessSources(newSettings, fallback, host);
       const keys = held.map(([key]) => key).filter((key) => lacksRestriction(successors.get(key), source, key));
-      if (keys.length > 0) weakened.push({ host, path, source, fallback, keys });
+      if (keys.length > 0) weakened.push({ host, path, source, current, fallback, keys });
     }
   };
   for (const source of before.filter(isProtected)) {

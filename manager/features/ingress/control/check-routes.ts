@@ -81,7 +81,8 @@ function listWeakenedBy(draft: Draft, service: Service, spec: ServiceSpec): Retu
 /** A rollback changes one service, so it cannot undo a deploy that has moved a URL between two services. */
 function requireSafeRollback(draft: Draft, service: Service, spec: ServiceSpec): void {
   const exposed = listWeakenedBy(draft, service, spec).find(
-    ({ source, fallback }) => source.labels !== service.spec.Labels || fallback.labels !== spec.Labels,
+    ({ source, current, fallback }) =>
+      source.labels !== service.spec.Labels || (fallback.labels !== spec.Labels && fallback !== current),
   );
   const cause =
     findBlockingConflict(draft, spec, service)?.split("; use ")[0] ??
