@@ -474,3 +474,38 @@ test.each([
   await deploy(createStack(createService("site", `${publicRoute}, ${key}`)));
   expect(inspectUrl(cluster.world.state, "http://a.test", cluster.world.now).Route?.ServiceName).toBe(service);
 });
+
+test("hides the placeholder of a removed service from `docker stack deploy --prune`", async () => {
+  await deploy(createSplitStack("intranet"));
+  await run("service", "rm", "shop_intranet");
+  const list = async (...flags: string[]) => (await run("service", "ls", "--format={{.Name}}", ...flags)).stdout;
+  expect(await list()).toContain("shop_intranet-skein-reserved");
+  expect(await list("--filter=label=com.docker.stack.namespace=shop")).toBe("shop_web\n");
+  await run("stack", "rm", "shop");
+  expect(await list()).toBe("");
+});
+
+test("removes the placeholder of a removed service in the deploy that prunes the public route", async () => {
+  await deployAndWait(createSplitStack("intranet"));
+  await run("service", "rm", "shop_intranet");
+  writeFileSync(join(directory, "compose.yml"), createStack(createService("site", "host: b.test, port: 80, tls: off")));
+  expect((await run("stack", "deploy", "--prune", "--resolve-image=never", "shop")).exitCode).toBe(0);
+  expect((await run("service", "ls", "--format={{.Name}}")).stdout).toBe("shop_site\n");
+});
+
+test("rolls back a restriction that another service inherits, once the user has confirmed", async () => {
+  await createRoutedService("admin", "host=a.test", "path=/admin");
+  await createRoutedService("reports", "host=a.test", "path=/admin/reports");
+  await run("service", "update", "-d", "--label-add=skein.http.allow=192.0.2.0/24", "admin");
+  expect(await run("service", "rollback", "-d", "--yes", "admin")).toMatchObject({ exitCode: 0 });
+  expect(cluster.world.state.serviceByName("admin")?.spec.Labels).not.toHaveProperty(["skein.http.allow"]);
+});
+
+test("keeps the placeholder of a removed service in a rollback to a public route", async () => {
+  await deployAndWait(createSplitStack("intranet").replace(", allow: 10.0.0.0/8", ""));
+  await deployAndWait(createSplitStack("intranet"));
+  await run("service", "rm", "shop_intranet");
+  expect(await run("stack", "rollback", "--to=1", "shop")).toMatchObject({ exitCode: 0 });
+  const { Route } = inspectUrl(cluster.world.state, "http://a.test/admin", cluster.world.now);
+  expect(Route?.ServiceName).toBe("shop_intranet-skein-reserved");
+});

@@ -12,6 +12,7 @@ import { SkeinError } from "../../../model/shared/error.ts";
 import { features } from "../../features/registry.ts";
 import { describeRollouts, getUpdateOrder } from "../../plan/rollout/status.ts";
 import { listCountedTasks } from "../../problems/task-counts.ts";
+import { isPlaceholder } from "../../store/placeholders.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
 import { respondCreated } from "../command-route.ts";
@@ -73,7 +74,9 @@ function matches(service: Service, filters: Filters): boolean {
     matchesAny(filters, "name", (value) => spec.Name.startsWith(value)) &&
     matchesAny(filters, "mode", (value) => getMode(spec.Mode).kind === value) &&
     matchesAny(filters, "runtime", (value) => spec.TaskTemplate.Runtime === value) &&
-    hasLabels(filters, "label", spec.Labels)
+    hasLabels(filters, "label", spec.Labels) &&
+    // `docker stack deploy --prune` would otherwise remove the placeholder, and open the URLs that it closes.
+    !(filters.has("label") && isPlaceholder(service))
   );
 }
 

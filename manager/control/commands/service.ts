@@ -20,7 +20,7 @@ import {
 import { describeRequestedSpec } from "../audit/describe.ts";
 import { done } from "../check.ts";
 import { gateService } from "../gate/service.ts";
-import { removeServiceAndCloseRoutes, removeUnneededReservations } from "../service/closed-routes.ts";
+import { removeServiceAndCloseRoutes, removeUnneededPlaceholders } from "../service/closed-routes.ts";
 import { recordLeftData, settleLeftData } from "../service/left-data.ts";
 import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
@@ -41,7 +41,7 @@ export const serviceCommands = {
     *apply(draft, command, context) {
       shareImage(draft, command, context);
       const result = createService(draft, command, context);
-      removeUnneededReservations(draft, command.spec.Labels[stackLabel], context);
+      removeUnneededPlaceholders(draft, command.spec.Labels[stackLabel], context);
       recordComposeOrigin(draft, result.id, command.composeFile);
       recordSharedNames(draft, { ...command, id: result.id }, context.now);
       const losses = yield* gateService(draft, result.id, command, context);

@@ -3,14 +3,58 @@ import { flatMapPausably, type Pausable } from "../../../base/pausable.ts";
 import { type Loss, toLossName } from "../../../model/cluster/loss.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import { findAccessSources, indexAccessSettings } from "../../../model/http/inherited-access.ts";
-import { type LabeledRoute, listLabeledRoutes, listWeakenedUrlsPausably } from "../../../model/http/serving-route.ts";
+import {
+  hasUrl,
+  type LabeledRoute,
+  listLabeledRoutes,
+  listWeakenedUrlsPausably,
+} from "../../../model/http/serving-route.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { parsePublishOn, publishOnLabel } from "../../../model/labels/load-balancing.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { listPlaceholders, type OpenUrl, UnreservedRoutes } from "../../store/placeholders.ts";
 import { getRoutes, listUrlSharers } from "../../store/routes.ts";
 import type { ServiceTransition, Transition } from "./transition.ts";
 
 /** Lists the URLs and published ports that more clients can reach after the write. */
 export function* listLostAccess(transition: Transition): Pausable<readonly Loss[]> {
-  return [...(yield* listOpenedRoutes(transition)), ...transition.changed.flatMap(listOpenedPorts)];
+  return [
+    ...(yield* listOpenedRoutes(transition)),
+    ...listReopenedUrls(transition),
+    ...transition.changed.flatMap(listOpenedPorts),
+  ];
+}
+
+/** Lists the URLs that a placeholder closed, and that become public. A placeholder does not record the restrictions. */
+function listReopenedUrls({ before: view, after: outcome, changed }: Transition): readonly Loss[] {
+  const routed = changed.flatMap(({ before, after }) =>
+    after && getRoutes(after).length > 0 ? { before, after } : [],
+  );
+  const stack = routed[0]?.after.spec.Labels[stackLabel];
+  const placeholders = routed.length === 0 ? [] : listPlaceholders(view, stack);
+  if (placeholders.length === 0) return [];
+  const routes = new UnreservedRoutes(outcome, stack);
+  const has = (service: Service | undefined, { host, path }: OpenUrl): boolean =>
+    getRoutes(service).some((route) => hasUrl(route, host, path));
+  return placeholders.flatMap((placeholder): readonly Loss[] => {
+    const { Name } = placeholder.spec;
+    const [first, ...more] = routes
+      .listOpenUrls(placeholder)
+      .filter(
+        (url) =>
+          !has(outcome.serviceByName(Name), url) ||
+          routed.some(({ before, after }) => has(after, url) && !has(before, url)),
+      );
+    if (first === undefined) return [];
+    const url = first.path === "/" ? first.host : first.host + first.path;
+    const Service = routed.find(({ after }) => after.spec.Labels === first.serving.labels)?.after.spec.Name;
+    const Message = `${describeOpening(Service, url, more.length)}, which ${Name} closes because its protected service was removed: to keep the protection, set allow, auth or forward-auth on the route that serves it`;
+    return [{ Kind: "access", Name: toLossName("access", url), ...(Service !== undefined && { Service }), Message }];
+  });
+}
+
+function describeOpening(service: string | undefined, url: string, moreCount: number): string {
+  return `${service === undefined ? "the change" : `service ${service}`} opens ${url}${moreCount === 0 ? "" : ` and ${moreCount} more`}`;
 }
 
 /** Compares the routes of all changed services at once, because a URL can move from one service to another. */
@@ -50,7 +94,7 @@ function* listOpenedRoutes({ before: view, changed }: Transition): Pausable<read
     return [...causes].flatMap(([cause, [first, ...more]]): readonly Loss[] => {
       if (first === undefined) return [];
       const { url, key, added, Service } = first;
-      const subject = `${Service === undefined ? "the change" : `service ${Service}`} opens ${url}${more.length === 0 ? "" : ` and ${more.length} more`}`;
+      const subject = describeOpening(Service, url, more.length);
       const Message =
         added.length === 0
           ? `${subject}, which is protected by ${key}: to keep the protection, set ${key} on the route that serves it`

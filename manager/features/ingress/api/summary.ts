@@ -108,7 +108,8 @@ export function summarizeRoutes(
           ...convertCertificate(state),
           ...(checkCertificate(service, state, now).length > 0 && { HasProblem: true as const }),
         })),
-        Status: getStatus(route, {
+        Status: getStatus({
+          isInMaintenance: route.maintenance !== undefined || inherited?.isClosed === true,
           hasFailed:
             !isServed ||
             (authProblem !== undefined && desired > 0) ||
@@ -212,12 +213,13 @@ function listPortProblems(service: Service, route: HttpRoute, tasks: readonly Ta
 }
 
 function getStatus(
-  { maintenance }: HttpRoute,
-  state: Readonly<Record<"hasFailed" | "isPending" | "hasBackends" | "isFailing" | "hasProblems", boolean>>,
+  state: Readonly<
+    Record<"hasFailed" | "isPending" | "isInMaintenance" | "hasBackends" | "isFailing" | "hasProblems", boolean>
+  >,
 ): RouteStatus {
   if (state.hasFailed) return "failed";
   if (state.isPending) return "pending";
-  if (maintenance !== undefined) return "maintenance";
+  if (state.isInMaintenance) return "maintenance";
   if (!state.hasBackends) return "no-backends";
   if (state.isFailing) return "failing";
   return state.hasProblems ? "degraded" : "ready";

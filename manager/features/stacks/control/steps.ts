@@ -2,7 +2,7 @@ import { omit } from "../../../../base/collections.ts";
 import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { needsImageStore } from "../../../../model/image/lookup.ts";
-import { type ConfiguredService, isJob } from "../../../../model/service/service.ts";
+import { type ConfiguredService, isJob, type Service } from "../../../../model/service/service.ts";
 import { precondition } from "../../../../model/shared/error.ts";
 import { asId, type ServiceId } from "../../../../model/shared/id.ts";
 import type { DeployStep } from "../../../../model/stack/deploy-step.ts";
@@ -10,6 +10,7 @@ import { listUnusedReservations } from "../../../../model/stack/route-reservatio
 import { requireRow } from "../../../control/check.ts";
 import { evaluateHealth, hasAbandonedReplica } from "../../../plan/rollout/health.ts";
 import type { Draft } from "../../../store/draft.ts";
+import { isPlaceholder, UnreservedRoutes } from "../../../store/placeholders.ts";
 import { findStackService, listServices } from "../history.ts";
 import { toStoppedSpec } from "../order/order.ts";
 import { withForceUpdate } from "../recorded-spec.ts";
@@ -29,11 +30,8 @@ export function* applyStep(draft: Draft, step: DeployStep, input: StepInput): Pa
   yield;
   if (step.kind === "wait" || step.kind === "verify") return [];
   const remove = (id: ServiceId): readonly string[] => executeAs(draft, { kind: "removeService", id }, input).warnings;
-  if (step.kind === "unreserve") {
-    const existing = listServices(draft, input.stack).map(({ id, spec }) => ({ id, Spec: spec }));
-    const specs = [...input.services.values()].flatMap(({ spec }) => (isReservation(spec) ? [] : [spec]));
-    return yield* flatMapPausably(yield* listUnusedReservations(existing, specs), ({ id }) => remove(id));
-  }
+  if (step.kind === "unreserve")
+    return yield* flatMapPausably(yield* listFinishedReservations(draft, input), ({ id }) => remove(id));
   return withSubject(`service ${step.name}`, () => {
     const [service, requested] = [findStackService(draft, input.stack, step.name), input.services.get(step.name)];
     if (requested !== undefined) return writeService(draft, service, requested, input);
@@ -41,6 +39,18 @@ export function* applyStep(draft: Draft, step: DeployStep, input: StepInput): Pa
     if (step.kind === "remove") return remove(service.id);
     return executeAs(draft, { ...toUpdate(service), spec: toStoppedSpec(service.spec) }, input).warnings;
   });
+}
+
+function* listFinishedReservations(draft: Draft, input: StepInput): Pausable<readonly Service[]> {
+  const existing = listServices(draft, input.stack).map((service) => ({ service, Spec: service.spec }));
+  const specs = [...input.services.values()].flatMap(({ spec }) => (isReservation(spec) ? [] : [spec]));
+  const unused = (yield* listUnusedReservations(existing, specs)).map(({ service }) => service);
+  if (!unused.some(isPlaceholder)) return unused;
+  const routes = new UnreservedRoutes(draft, input.stack);
+  // The gate asks before a deploy replaces a placeholder with a public route, but it never refuses a rollback.
+  const isKept = (placeholder: Service): boolean =>
+    routes.needs(placeholder) || (input.rollbackTo !== undefined && routes.listOpenUrls(placeholder).length > 0);
+  return unused.filter((service) => !isPlaceholder(service) || !isKept(service));
 }
 
 function writeService(

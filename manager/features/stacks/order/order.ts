@@ -69,6 +69,8 @@ export function* orderDeploy(input: OrderInput): Pausable<DeployOrder> {
     ...(reservations.length > 0 || existing.some(isReservation) ? [{ kind: "unreserve" } as const] : []),
     { kind: "verify" },
     ...(yield* toRemovals(serving)),
+    // The placeholder of a service that was removed earlier stays for as long as a pruned public route does.
+    ...(serving.length > 0 && existing.some(isReservation) ? [{ kind: "unreserve" } as const] : []),
   ];
   return { steps, reservations, handovers, laterReleases };
 }

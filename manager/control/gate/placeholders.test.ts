@@ -1,0 +1,86 @@
+import { beforeEach, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { summarizeRoutes } from "../../features/ingress/api/summary.ts";
+import { StackClient } from "../../features/stacks/test/client.ts";
+import { RouteScenario, route } from "../../plan/scenario/routes.ts";
+
+const [web, reports] = [route("a.test", "tls=off"), route("a.test", "tls=off", "path=/admin/reports")];
+const publicAdmin = route("a.test", "tls=off", "path=/admin");
+const admin = `${publicAdmin} skein.http.allow=192.0.2.0/24`;
+const placeholder = "shop_admin-skein-reserved";
+
+let scenario: RouteScenario;
+let client: StackClient;
+beforeEach(() => {
+  scenario = new RouteScenario();
+  client = new StackClient(scenario.world);
+  client.query = "";
+});
+
+const getService = (name: string) => assertPresent(scenario.world.state.serviceByName(name), name);
+const isClosed = (): boolean => scenario.world.state.serviceByName(placeholder) !== undefined;
+const remove = (name: string) => scenario.world.mustRun({ kind: "removeService", id: getService(name).id });
+
+async function removeAdmin(file = { web, admin, reports }): Promise<void> {
+  await client.deploy(file);
+  remove("shop_admin");
+  expect(isClosed()).toBe(true);
+}
+
+test("keeps the placeholder in a deploy without the protected service", async () => {
+  await removeAdmin();
+  await client.deploy({ web: `${web} image=web:2`, reports }, { Prune: true });
+  expect([getService("shop_web").spec.TaskTemplate.ContainerSpec.Image, isClosed()]).toEqual(["web:2", true]);
+});
+
+test("removes the placeholder in a deploy that restores the protected route", async () => {
+  await removeAdmin();
+  await client.deploy({ web, admin, reports });
+  expect(isClosed()).toBe(false);
+});
+
+test.each([
+  ["the same service", { web, admin: publicAdmin, reports }],
+  ["another service", { web: `${web} ${publicAdmin.replaceAll("http.", "http.admin.")}`, reports }],
+])("asks before a deploy gives the closed URL to a public route of %s", async (_, file) => {
+  await removeAdmin();
+  await expect(client.deploy(file)).rejects.toThrow(`opens a.test/admin, which ${placeholder} closes`);
+  expect(isClosed()).toBe(true);
+  client.query = "accept=access:a.test/admin";
+  await client.deploy(file);
+  expect(isClosed()).toBe(false);
+});
+
+test("asks before a deploy restores only one of two protected paths", async () => {
+  const metrics = admin.replaceAll("http.", "http.metrics.").replace("/admin", "/metrics");
+  await removeAdmin({ web, admin: `${admin} ${metrics}`, reports });
+  await expect(client.deploy({ web, admin, reports })).rejects.toThrow("opens a.test/metrics");
+});
+
+test("asks before a single new service opens the closed URL", async () => {
+  await removeAdmin();
+  const create = (options: string) => {
+    const [{ Spec: spec }] = client.toServices({ admin: options });
+    return scenario.world.mustRun({ kind: "createService", spec, by: "ci" });
+  };
+  expect(() => create(publicAdmin)).toThrow("service shop_admin opens a.test/admin");
+  create(admin);
+  expect(isClosed()).toBe(false);
+});
+
+test("removes the placeholder with the stack's last service, even if that service has lost its route", async () => {
+  await removeAdmin({ web, admin });
+  const { id, meta } = getService("shop_web");
+  const [{ Spec: spec }] = client.toServices({ web: "" });
+  const update = { id, version: meta.version, spec, registryAuthFrom: "spec", rollback: false } as const;
+  scenario.world.mustRun({ kind: "updateService", ...update });
+  remove("shop_web");
+  expect(isClosed()).toBe(false);
+});
+
+test("lists a route below the placeholder as in maintenance", async () => {
+  await removeAdmin();
+  const { state, now } = scenario.world;
+  const [summary] = summarizeRoutes(state, [getService("shop_reports")], now);
+  expect(summary?.Status).toBe("maintenance");
+});

@@ -1,0 +1,65 @@
+import { getCoveringWildcard } from "../../model/http/claims.ts";
+import { findAccessSources, indexAccessSettings } from "../../model/http/inherited-access.ts";
+import { isReservation } from "../../model/http/reservation.ts";
+import { RouteIndex, type RouteUrl } from "../../model/http/route-index.ts";
+import { hasUrl, type LabeledRoute, listLabeledRoutes } from "../../model/http/serving-route.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { getRequestedService } from "../../model/release/hold.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { IndexedView } from "./reads.ts";
+import { getRoutes } from "./routes.ts";
+
+/** Whether the service closes the URLs of a removed service. The reservations of a deploy have networks instead. */
+export function isPlaceholder(service: Service): boolean {
+  return isReservation(service.spec) && (getRequestedService(service).spec.TaskTemplate.Networks ?? []).length === 0;
+}
+
+export function listPlaceholders(view: IndexedView, stack: string | undefined): readonly Service[] {
+  return listRoutedServices(view, stack).filter(isPlaceholder);
+}
+
+export interface OpenUrl extends RouteUrl {
+  readonly serving: LabeledRoute;
+}
+
+/** The routes of a stack without its reservations, which shows what would happen if a placeholder were removed. */
+export class UnreservedRoutes {
+  readonly #routes: RouteIndex<LabeledRoute>;
+  readonly #settings: RouteIndex<LabeledRoute>;
+
+  constructor(view: IndexedView, stack: string | undefined) {
+    const routes = listRoutedServices(view, stack).flatMap(({ spec }) =>
+      isReservation(spec) ? [] : listLabeledRoutes(spec.Labels),
+    );
+    [this.#routes, this.#settings] = [new RouteIndex(routes), indexAccessSettings(routes)];
+  }
+
+  /** Whether one of the placeholder's URLs has no route of its own, although another route could get its requests. */
+  needs(placeholder: Service): boolean {
+    return getRoutes(placeholder).some((route) =>
+      [...this.#routes.listUrls(route)].some(({ host, path }) => {
+        // The route of an exact host inherits from a wildcard, and so does not replace it.
+        const own = route.hosts.includes(host) ? host : (getCoveringWildcard(host) ?? host);
+        const isReplaced = this.#routes
+          .listMatches(own, route.path)
+          .some((other) => hasUrl(other.route, own, route.path));
+        return !isReplaced && this.#routes.find(host, path) !== undefined;
+      }),
+    );
+  }
+
+  /** Returns the placeholder's URLs that a route would serve without any restriction. */
+  listOpenUrls(placeholder: Service): readonly OpenUrl[] {
+    return getRoutes(placeholder).flatMap(({ hosts, path }) =>
+      hosts.flatMap((host) => {
+        const serving = this.#routes.find(host, path);
+        const isOpen = serving !== undefined && findAccessSources(this.#settings, serving, host).size === 0;
+        return isOpen ? [{ host, path, serving }] : [];
+      }),
+    );
+  }
+}
+
+function listRoutedServices(view: IndexedView, stack: string | undefined): readonly Service[] {
+  return view.find("service", "trait", "routed").filter(({ spec }) => spec.Labels[stackLabel] === stack);
+}
