@@ -2,6 +2,7 @@ import { type Instant, never } from "../../base/clock.ts";
 import { getNodeVolumeSources } from "../labels/volume-affinity.ts";
 import { getRequestedService } from "../release/hold.ts";
 import { times } from "../shared/limit.ts";
+import { isUnhealthyError } from "../shared/unhealthy.ts";
 import { isWithinHostRecovery } from "../task/host-recovery.ts";
 import { isStartFailure } from "../task/start-failure.ts";
 import { compareByAge, isAvailable, type Task } from "../task/task.ts";
@@ -40,6 +41,11 @@ function wouldRemountVolume(service: Service): boolean {
 /** The docker CLI sends the default period with every `--update-*` flag, so that value also counts as not set. */
 function watchesCrashes(config: UpdateConfig = {}): boolean {
   return getMonitorMs(config) === times.updateMonitorMs && config.FailureAction !== "continue";
+}
+
+/** Whether the task fails an update under watch. An unhealthy task has already failed several checks in a row. */
+export function isCrashLooping(task: Task, slotTasks: readonly Task[]): boolean {
+  return isRepeatedCrash(task, slotTasks) || (isEarlyCrash(task) && isUnhealthyError(task.status.error));
 }
 
 /** Whether the task has crashed soon after its start, like the previous task of its slot. */

@@ -84,6 +84,31 @@ test("sends traffic to a task whose health check passed only at first if no othe
   expect(listSlots()).toEqual([1, 2]);
 });
 
+test("keeps a single replica's old task in service until the update of a failing new task is rolled back", () => {
+  script = new ScenarioRunner();
+  run("create db order=start-first onfail=rollback", "work", "update db image=db:2", "work");
+  const [old, { id: taskId, nodeId }] = script.world.state.tasks();
+  const checks = { ready: healthRecheckFailure };
+  script.world.observe({
+    kind: "reports",
+    nodeId,
+    reports: [{ taskId, state: "running", timestamp: 0, message: "", checks }],
+  });
+  const listBackends = () => selectBackends(getService(), [...script.world.state.tasks()]).map(({ id }) => id);
+  run("wait 30000");
+  expect(listBackends()).toEqual([old.id]);
+  run("wait 31000", "work");
+  expect([getService().updateStatus?.state, listBackends()]).toEqual(["rollback_completed", [old.id]]);
+});
+
+test("rolls back a completed update when a new task is stopped as unhealthy after the default retries", () => {
+  script = new ScenarioRunner();
+  run("create db onfail=rollback", "work", "update db image=db:2", "work", "wait 90000");
+  expect(getService().updateStatus?.state).toBe("completed");
+  run("unhealthy db.1b");
+  expect(getService().updateStatus?.state).toBe("rollback_started");
+});
+
 test("reports a missing primary and two primaries, but not a switchover", () => {
   report({ ready: pass, primary: fail }, { ready: pass, primary: fail });
   expect(listProblems(10_000)).toEqual([]);

@@ -1,7 +1,9 @@
-import type { Instant } from "../../../base/clock.ts";
+import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
 import { getStableAt } from "../../../model/service/crash-loop.ts";
+import { mountsData } from "../../../model/service/mount-kind.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
+import { failsHealthRecheck } from "../../../model/task/checks.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
@@ -42,6 +44,22 @@ export function findKeptReplica(
   );
   return until > now ? { slot, until } : undefined;
 }
+
+/**
+ * Returns the time until which the only replica of a service keeps its old task beside the new task of a start-first
+ * update. No other replica can test the new spec first.
+ */
+export function getOverlapEnd({ service, slots, view }: Input, config: UpdateConfig = {}): Instant {
+  const [slot] = slots;
+  if (slot === undefined || slots.length > 1 || slot.wanted.length !== 2 || !slot.wanted.every(isAvailable)) return 0;
+  if (service.updateStatus?.state.startsWith("rollback") === true || replacesAllRegardless(config)) return 0;
+  const [next, ...others] = slot.wanted.filter((task) => !isOutdated(task, service, view));
+  if (next === undefined || others.length > 0 || mountsData(next.spec)) return 0;
+  return failsHealthRecheck(next) ? never : getStableAt(next, slot.tasks, config) - drainLeadMs;
+}
+
+/** The old task must have left load balancing when the update completes, because a pipeline then tests the new version. */
+const drainLeadMs = 500;
 
 /** Whether the user has requested to replace all tasks at once, or however many of them fail. */
 function replacesAllRegardless({ Parallelism, FailureAction, MaxFailureRatio = 0 }: UpdateConfig): boolean {

@@ -1,5 +1,5 @@
 import { isReplica } from "../../../model/release/hold.ts";
-import { isRepeatedCrash, isUnderCrashWatch } from "../../../model/service/crash-loop.ts";
+import { isCrashLooping, isUnderCrashWatch } from "../../../model/service/crash-loop.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { groupSlotsByNode, groupSlotsByNumber, type Slot } from "../index/slot.ts";
 import type { ReconcileContext } from "./loss.ts";
@@ -14,7 +14,7 @@ export function findLateCrash(
 ): Task | undefined {
   if (!isUnderCrashWatch(service, now)) return undefined;
   const isLooping = (task: Task, { tasks }: Slot): boolean =>
-    task.specVersion === service.specVersion && isRepeatedCrash(task, tasks);
+    task.specVersion === service.specVersion && isCrashLooping(task, tasks);
   const [crashed] = slots.flatMap((slot) => slot.wanted.filter((task) => isLooping(task, slot)));
   const { MaxFailureRatio = 0 } = service.spec.UpdateConfig ?? {};
   if (crashed === undefined || MaxFailureRatio === 0) return crashed;

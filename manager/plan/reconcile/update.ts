@@ -39,7 +39,7 @@ import { getNextRestart } from "./backoff.ts";
 import { isTooLateToRollBack, listUnreachableTasks, needsUpdateStatus, type UnreachableTask } from "./closed-ports.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
 import { blocksSchedulingOf, canStopPredecessor, lacksRoom } from "./handover.ts";
-import { findKeptReplica } from "./last-replica.ts";
+import { findKeptReplica, getOverlapEnd } from "./last-replica.ts";
 import { findLateCrash } from "./late-crash.ts";
 import { isCompletedOneShot, isOneShotRun } from "./one-shot.ts";
 import { isOutdated } from "./outdated.ts";
@@ -72,7 +72,8 @@ export interface UpdateInput {
 export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving: movingSlots = [] } = input;
   // Only slots with several tasks can have both an old task to stop and a new task to take over.
-  const slotsWithMultipleTasks = steady.filter(({ wanted }) => wanted.length > 1);
+  const overlapEnd = getOverlapEnd(input, getOwnUpdateConfig(service));
+  const slotsWithMultipleTasks = overlapEnd > input.now ? [] : steady.filter(({ wanted }) => wanted.length > 1);
   const primary = findPrimarySlot(input.slots);
   const handovers = new Map(
     slotsWithMultipleTasks.map((slot) => [
@@ -80,7 +81,7 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
       (slot === primary ? postponePrimary(slot, input) : undefined) ?? stopReplacedTasks(slot, input),
     ]),
   );
-  const stopped = { actions: [...handovers.values()].flat(), wakeAt: never };
+  const stopped = { actions: [...handovers.values()].flat(), wakeAt: overlapEnd > input.now ? overlapEnd : never };
   const state = service.updateStatus?.state;
   if (state === "paused" || state === "rollback_paused") return stopped;
   const crashed = findLateCrash(input.slots, input);
