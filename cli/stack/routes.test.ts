@@ -506,6 +506,8 @@ test("keeps the placeholder of a removed service in a rollback to a public route
   await deployAndWait(createSplitStack("intranet"));
   await run("service", "rm", "shop_intranet");
   expect(await run("stack", "rollback", "--to=1", "shop")).toMatchObject({ exitCode: 0 });
+  const { stderr } = await deploy(createSplitStack("intranet").replace(", allow: 10.0.0.0/8", ""));
+  expect(stderr).toContain("skein.accept=access:a.test/admin");
   const { Route } = inspectUrl(cluster.world.state, "http://a.test/admin", cluster.world.now);
   expect(Route?.ServiceName).toBe("shop_intranet-skein-reserved");
 });

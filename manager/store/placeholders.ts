@@ -40,12 +40,18 @@ export class UnreservedRoutes {
       [...this.#routes.listUrls(route)].some(({ host, path }) => {
         // The route of an exact host inherits from a wildcard, and so does not replace it.
         const own = route.hosts.includes(host) ? host : (getCoveringWildcard(host) ?? host);
-        const isReplaced = this.#routes
-          .listMatches(own, route.path)
-          .some((other) => hasUrl(other.route, own, route.path));
-        return !isReplaced && this.#routes.find(host, path) !== undefined;
+        return !this.#hasUrl(own, route.path) && this.#routes.find(host, path) !== undefined;
       }),
     );
+  }
+
+  /** Whether each of the placeholder's URLs has a route of its own. */
+  replaces(placeholder: Service): boolean {
+    return getRoutes(placeholder).every(({ hosts, path }) => hosts.every((host) => this.#hasUrl(host, path)));
+  }
+
+  #hasUrl(host: string, path: string): boolean {
+    return this.#routes.listMatches(host, path).some(({ route }) => hasUrl(route, host, path));
   }
 
   /** Returns the placeholder's URLs that a route would serve without any restriction. */

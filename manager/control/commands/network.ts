@@ -1,4 +1,5 @@
 import type { NetworkCreateResponse } from "../../../model/api/responses.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../../model/parse/network-spec.ts";
 import { SkeinError } from "../../../model/shared/error.ts";
 import { json } from "../../api/call.ts";
@@ -10,6 +11,7 @@ import { requireOverlay, requireOwnNetwork } from "../../authz/rbac/commands.ts"
 import { requireOwnStack } from "../../authz/rbac/own-names.ts";
 import { attach } from "../network/attachment.ts";
 import { createNetwork, removeNetwork } from "../network/network.ts";
+import { removeUnusedPlaceholders } from "../service/closed-routes.ts";
 import type { CoreCommandTable } from "./definition.ts";
 
 export const networkCommands = {
@@ -54,7 +56,12 @@ export const networkCommands = {
     ],
     access: requireOwnNetwork,
     audit: { table: "network", action: "network rm" },
-    apply: (draft, { id }, context) => removeNetwork(draft, id, context),
+    apply: (draft, { id }, context) => {
+      const stack = draft.network(id)?.spec.Labels[stackLabel];
+      const result = removeNetwork(draft, id, context);
+      if (stack !== undefined) removeUnusedPlaceholders(draft, stack, context);
+      return result;
+    },
   },
   attach: { access: "admin", audit: "none", apply: attach },
 } satisfies Partial<CoreCommandTable>;

@@ -1,4 +1,3 @@
-import { stackLabel } from "../../../model/labels/affinity.ts";
 import {
   createActionRoute,
   parseRevision,
@@ -20,7 +19,7 @@ import {
 import { describeRequestedSpec } from "../audit/describe.ts";
 import { done } from "../check.ts";
 import { gateService } from "../gate/service.ts";
-import { removeServiceAndCloseRoutes, removeUnneededPlaceholders } from "../service/closed-routes.ts";
+import { removeReplacedPlaceholders, removeServiceAndCloseRoutes } from "../service/closed-routes.ts";
 import { recordLeftData, settleLeftData } from "../service/left-data.ts";
 import { rebalanceService } from "../service/rebalance.ts";
 import { dismissRollback, rollBackTo } from "../service/revision.ts";
@@ -41,7 +40,7 @@ export const serviceCommands = {
     *apply(draft, command, context) {
       shareImage(draft, command, context);
       const result = createService(draft, command, context);
-      removeUnneededPlaceholders(draft, command.spec.Labels[stackLabel], context);
+      removeReplacedPlaceholders(draft, command.spec, context);
       recordComposeOrigin(draft, result.id, command.composeFile);
       recordSharedNames(draft, { ...command, id: result.id }, context.now);
       const losses = yield* gateService(draft, result.id, command, context);

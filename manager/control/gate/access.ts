@@ -26,12 +26,13 @@ export function* listLostAccess(transition: Transition): Pausable<readonly Loss[
 }
 
 /** Lists the URLs that a placeholder closed, and that become public. A placeholder does not record the restrictions. */
-function listReopenedUrls({ before: view, after: outcome, changed }: Transition): readonly Loss[] {
+function listReopenedUrls({ before: view, after: outcome, services, changed }: Transition): readonly Loss[] {
   const routed = changed.flatMap(({ before, after }) =>
     after && getRoutes(after).length > 0 ? { before, after } : [],
   );
-  const stack = routed[0]?.after.spec.Labels[stackLabel];
-  const placeholders = routed.length === 0 ? [] : listPlaceholders(view, stack);
+  const kept = services.find(({ after }) => getRoutes(after).length > 0)?.after;
+  const stack = kept?.spec.Labels[stackLabel];
+  const placeholders = kept === undefined ? [] : listPlaceholders(view, stack);
   if (placeholders.length === 0) return [];
   const routes = new UnreservedRoutes(outcome, stack);
   const has = (service: Service | undefined, { host, path }: OpenUrl): boolean =>

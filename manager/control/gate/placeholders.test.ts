@@ -68,13 +68,19 @@ test("asks before a single new service opens the closed URL", async () => {
   expect(isClosed()).toBe(false);
 });
 
-test("removes the placeholder with the stack's last service, even if that service has lost its route", async () => {
+test("keeps the placeholder while `docker stack deploy --prune` replaces the public service", async () => {
   await removeAdmin({ web, admin });
-  const { id, meta } = getService("shop_web");
-  const [{ Spec: spec }] = client.toServices({ web: "" });
-  const update = { id, version: meta.version, spec, registryAuthFrom: "spec", rollback: false } as const;
-  scenario.world.mustRun({ kind: "updateService", ...update });
   remove("shop_web");
+  const [{ Spec: spec }] = client.toServices({ site: web });
+  scenario.world.mustRun({ kind: "createService", spec, by: "ci" });
+  expect(isClosed()).toBe(true);
+});
+
+test("removes the placeholder with the stack's network", async () => {
+  await removeAdmin({ web: `${web} replicas=0`, admin: `${admin} replicas=0` });
+  remove("shop_web");
+  const { id } = assertPresent(scenario.world.state.networkByName("shop_default"), "the network");
+  scenario.world.mustRun({ kind: "removeNetwork", id });
   expect(isClosed()).toBe(false);
 });
 

@@ -1,9 +1,12 @@
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import { listLabeledRoutes, listWeakenedUrls } from "../../../model/http/serving-route.ts";
+import { hasUrl, listLabeledRoutes, listWeakenedUrls } from "../../../model/http/serving-route.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Network } from "../../../model/network/network.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { toReservation } from "../../../model/stack/route-reservations.ts";
 import type { Draft } from "../../store/draft.ts";
 import { listPlaceholders, UnreservedRoutes } from "../../store/placeholders.ts";
@@ -27,7 +30,7 @@ export function removeServiceAndCloseRoutes(
   const result = removeService(draft, command, context);
   if (context.execute !== undefined) return result;
   const warnings = getRoutes(service).length === 0 ? [] : reserveExposedUrls(draft, service, context);
-  removeUnneededPlaceholders(draft, service.spec.Labels[stackLabel], context);
+  removeUnusedPlaceholders(draft, service.spec.Labels[stackLabel], context);
   return { ...result, warnings: [...result.warnings, ...warnings] };
 }
 
@@ -47,11 +50,51 @@ function reserveExposedUrls(draft: Draft, removed: Service, context: Context): r
   return [`${urls} shows the maintenance page. To let a public route serve it, run: skein service rm ${spec.Name}`];
 }
 
-/** Removes the placeholders whose URLs have a route again, or have no route that could get their requests. */
-export function removeUnneededPlaceholders(draft: Draft, stack: string | undefined, context: Context): void {
-  const placeholders = context.execute === undefined ? listPlaceholders(draft, stack) : [];
+/**
+ * Removes the placeholders that a route has replaced. The gate asks before a new service replaces one with a public
+ * route, so only `created` may do that.
+ */
+export function removeReplacedPlaceholders(draft: Draft, created: ServiceSpec, context: Context): void {
+  if (getServiceSettings(created).routes.length === 0) return;
+  removePlaceholders(
+    draft,
+    listPlaceholders(draft, created.Labels[stackLabel]),
+    context,
+    (routes, each) =>
+      routes.replaces(each) && routes.listOpenUrls(each).every(({ host, path }) => serves(created, host, path)),
+  );
+}
+
+function serves(spec: ServiceSpec, host: string, path: string): boolean {
+  return getServiceSettings(spec).routes.some((route) => hasUrl(route, host, path));
+}
+
+/**
+ * Removes the placeholders of a stack that is being removed. `docker stack deploy --prune` removes a renamed public
+ * service before it creates the new one, but only `docker stack rm` removes the stack's networks.
+ */
+export function removeUnusedPlaceholders(draft: Draft, stack: string | undefined, context: Context): void {
+  const placeholders = listPlaceholders(draft, stack);
   if (placeholders.length === 0) return;
-  const routes = new UnreservedRoutes(draft, stack);
+  const isOwn = ({ spec, removedAt }: Network): boolean => removedAt === undefined && spec.Labels[stackLabel] === stack;
+  if (stack !== undefined && [...draft.all("network")].some(isOwn)) return;
+  removePlaceholders(
+    draft,
+    placeholders,
+    context,
+    (routes, each) => !routes.needs(each) && routes.listOpenUrls(each).length === 0,
+  );
+}
+
+/** A stack revision has a step of its own for that. */
+function removePlaceholders(
+  draft: Draft,
+  placeholders: readonly Service[],
+  context: Context,
+  isDone: (routes: UnreservedRoutes, placeholder: Service) => boolean,
+): void {
+  if (placeholders[0] === undefined || context.execute !== undefined) return;
+  const routes = new UnreservedRoutes(draft, placeholders[0].spec.Labels[stackLabel]);
   for (const placeholder of placeholders)
-    if (!routes.needs(placeholder)) removeService(draft, { kind: "removeService", id: placeholder.id }, context);
+    if (isDone(routes, placeholder)) removeService(draft, { kind: "removeService", id: placeholder.id }, context);
 }
