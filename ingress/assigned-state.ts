@@ -1,6 +1,6 @@
 import { getAllowList } from "../model/http/assigned-route.ts";
 import { listHtpasswdLines } from "../model/http/file-content.ts";
-import type { Rejection } from "../model/http/node-status.ts";
+import { duplicateRouteReason, type Rejection } from "../model/http/node-status.ts";
 import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../model/http/proxy-items.ts";
 import { getRouteId } from "../model/http/route.ts";
 import { compareByProtection } from "../model/http/route-index.ts";
@@ -121,9 +121,6 @@ function withAuthTarget(
   if (findAuthRoute([target, ...routesOfHost], forwardAuth) !== target) return route;
   return { ...route, authTarget: { routeId: target.id, host: host.replace("*", "forward-auth") } };
 }
-
-const duplicateRouteReason =
-  "another service of the stack has a route with the same host and path; remove one of the routes";
 
 function compareByAge(left: RoutesItem, right: RoutesItem): number {
   return left.createdAt - right.createdAt || (left.serviceId < right.serviceId ? -1 : 1);

@@ -107,3 +107,6 @@ export interface AccessLogEntry {
 export function getEndTime({ time, durationMs }: AccessLogEntry): number {
   return time + Math.max(0, durationMs);
 }
+
+export const duplicateRouteReason =
+  "another service of the stack has a route with the same host and path; remove one of the routes";

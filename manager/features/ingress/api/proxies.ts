@@ -1,8 +1,9 @@
 import type { View } from "../../../../model/cluster/view.ts";
 import { listIngressNodes } from "../../../../model/http/ingress-node.ts";
-import type { FailingRoute, Rejection } from "../../../../model/http/node-status.ts";
+import { duplicateRouteReason, type FailingRoute, type Rejection } from "../../../../model/http/node-status.ts";
 import { getAllHosts, getRouteId, type HttpRoute } from "../../../../model/http/route.ts";
 import { isDownOrLocked, type Node } from "../../../../model/node/node.ts";
+import { getRoutes } from "../../../store/routes.ts";
 
 export interface NodeRejection extends Rejection {
   readonly node: Node;
@@ -21,8 +22,10 @@ export class ProxyReports {
   readonly staleNodes: readonly Node[];
   readonly #rejections: ReadonlyMap<string, readonly NodeRejection[]>;
   readonly #failures: ReadonlyMap<string, readonly NodeFailure[]>;
+  readonly #view: View;
 
   constructor(view: View) {
+    this.#view = view;
     const all = listIngressNodes(view);
     this.nodes = all.filter((node) => !isDownOrLocked(node));
     this.staleNodes = all.filter(isDownOrLocked);
@@ -64,6 +67,16 @@ export class ProxyReports {
     const hosts = route.tls.kind === "off" ? [] : getAllHosts(route);
     const id = getRouteId(serviceId, route);
     const keys = [`route/${id}`, `route/${id}/redirect`, ...hosts.map((host) => `certificate/${host}`)];
-    return keys.flatMap((key) => this.#rejections.get(key) ?? []);
+    const rejections = keys.flatMap((key) => this.#rejections.get(key) ?? []);
+    const others = rejections.filter(({ reason }) => reason !== duplicateRouteReason);
+    // A deploy ends by pruning the previous owner of a URL, and checks its routes before the nodes have reported again.
+    return others.length < rejections.length && this.#hasRival(serviceId, route) ? rejections : others;
+  }
+
+  #hasRival(serviceId: string, route: HttpRoute): boolean {
+    const [path, hosts] = [route.path.toLowerCase(), new Set(getAllHosts(route))];
+    const isRival = (other: HttpRoute): boolean =>
+      other.path.toLowerCase() === path && getAllHosts(other).some((host) => hosts.has(host));
+    return [...this.#view.services()].some((other) => other.id !== serviceId && getRoutes(other).some(isRival));
   }
 }
