@@ -22,15 +22,9 @@ export const clusterFiles = toPaths([
 /** These files run on a second cluster of that kind. */
 export const featureFiles = toPaths([
   "networking/zero-downtime",
-  "networking/broken-mesh",
-  "monitoring/follow-logs",
   "services/redeploy",
-  "services/checks",
   "images/build",
-  "security/audit",
-  "security/remote-api",
   "security/roles",
-  "networking/connect",
   "networking/dns-records",
   "services/volumes",
   "services/volume-move",
@@ -45,6 +39,12 @@ export const operationsFiles = toPaths([
   "install/package",
   "services/autoscaling",
   "monitoring/resource-usage",
+  "networking/broken-mesh",
+  "monitoring/follow-logs",
+  "services/checks",
+  "security/audit",
+  "security/remote-api",
+  "networking/connect",
 ]);
 
 /** Variations of features whose main path the other files or the unit tests cover. `test:long` runs them. */

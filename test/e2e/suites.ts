@@ -27,6 +27,8 @@ const networkFiles = find("overlay-net/io/*.e2e.ts");
 /** The firewall tests are slow and cover code that rarely changes, so `test:long` runs them. */
 const isFirewallTest = (file: string): boolean => /\/firewalld?\.e2e\.ts$/.test(file);
 
+const mainUpgradeFile = "test/e2e/upgrade/upgrade.e2e.ts";
+
 /** The only suite of `npm test`. */
 export const mainSuite: Part = suite("main", "a stack, lost nodes, HTTPS and an update on the cluster of `npm start`", {
   config: "test/e2e/vitest.config.ts",
@@ -63,12 +65,8 @@ export const extendedSuites: readonly Part[] = [
   }),
   suite("upgrade", `upgrade from version ${previousCommit}, and rollback`, {
     config: "test/e2e/upgrade.config.ts",
-    files: find("test/e2e/upgrade/*.e2e.ts"),
-    download: async () => {
-      if (!(await hasPreviousCommit()))
-        throw new Error(`this clone lacks ${previousCommit}: run git fetch --unshallow`);
-      await previousSkeind();
-    },
+    files: [mainUpgradeFile],
+    download: downloadPreviousVersion,
   }),
 ];
 
@@ -81,7 +79,7 @@ export const longSuites: readonly Part[] = [
     config: "test/e2e/own-lab.config.ts",
     files: slowOwnLabFiles,
   }),
-  suite("operations", "registries, autoscaling, resource usage, a host with the package", {
+  suite("operations", "registries, autoscaling, checks, the remote API, a host with the package", {
     config: "test/e2e/vitest.config.ts",
     files: operationsFiles,
     env: { SKEIN_LAB: `${labPrefix}c`, SKEIN_E2E_EMPTY: "1" },
@@ -90,6 +88,11 @@ export const longSuites: readonly Part[] = [
     config: "test/e2e/vitest.config.ts",
     files: variationFiles,
     env: { SKEIN_LAB: `${labPrefix}d`, SKEIN_E2E_EMPTY: "1" },
+  }),
+  suite("encryption", `the automatic encryption after an upgrade from ${previousCommit}`, {
+    config: "test/e2e/upgrade.config.ts",
+    files: find("test/e2e/upgrade/*.e2e.ts").filter((file) => file !== mainUpgradeFile),
+    download: downloadPreviousVersion,
   }),
   suite("differential", "generated commands on Skein and on Docker Swarm", {
     config: "test/differential/vitest.config.ts",
@@ -178,6 +181,11 @@ function suite(name: string, what: string, { config, files, env, download, needs
     env: env ?? { SKEIN_LAB: `${labPrefix}${name.slice(0, 3)}` },
     skipReason: () => tryDownload(download),
   };
+}
+
+async function downloadPreviousVersion(): Promise<void> {
+  if (!(await hasPreviousCommit())) throw new Error(`this clone lacks ${previousCommit}: run git fetch --unshallow`);
+  await previousSkeind();
 }
 
 /** Returns the reason why the download failed, or undefined if it succeeded. */

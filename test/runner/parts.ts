@@ -38,7 +38,9 @@ const unitIntegration: Part = {
   stage: "serial",
 };
 const unitSlow: Part = {
-  ...defineUnit("unit:slow", "the manual's examples, takeovers, standby copies, malformed input, slow links", ["slow"]),
+  ...defineUnit("unit:slow", "the manual's examples, takeovers, standby copies, recovery, route options, ACME", [
+    "slow",
+  ]),
   stage: "serial",
 };
 

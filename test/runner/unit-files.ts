@@ -51,20 +51,41 @@ const processState = new RegExp(
 
 /** These files are too slow for the standard parts, which must also finish in time on a slow CI host. */
 const slowFiles: readonly string[] = [
+  "cli/test/gate-property.test.ts",
   "daemon/garbage-collector.test.ts",
   "deploy/examples/monitoring/monitoring.test.ts",
+  "ingress/io/failure-matrix.test.ts",
+  "ingress/io/forward-auth.test.ts",
+  "ingress/io/option-pairs.test.ts",
+  "ingress/io/options.test.ts",
+  "manager/features/ingress/acme/io/dns-orders.test.ts",
+  "manager/features/ingress/acme/io/http-orders.test.ts",
+  "manager/io/leader/leader-change.test.ts",
   "manager/io/rpc/malformed-messages.test.ts",
   "overlay-net/io/host-variants.test.ts",
+  "raft/io/snapshot/manager.test.ts",
   "raft/io/snapshot/transfer.test.ts",
+  "test/cluster/access/oidc/sign-in.test.ts",
+  "test/cluster/api/search-logs.test.ts",
+  "test/cluster/membership/swarm-flags.test.ts",
+  "test/cluster/recovery/generations.test.ts",
+  "test/cluster/recovery/rebuild.test.ts",
   "test/cluster/recovery/wrong-clock.test.ts",
+  "test/cluster/security/autolock-ca-rotation.test.ts",
+  "test/cluster/security/autolock.test.ts",
   "test/cluster/services/compose-takeover.test.ts",
+  "test/cluster/services/emptied-volume.test.ts",
   "test/cluster/services/restore-points.test.ts",
+  "test/cluster/services/restored-volume.test.ts",
+  "test/cluster/services/standby-pauses.test.ts",
   "test/cluster/services/standby.test.ts",
+  "test/cluster/services/volume-commands.test.ts",
   "test/cluster/services/volume-move.test.ts",
   "test/cluster/transport/slow-link.test.ts",
   "test/docs/examples.test.ts",
   "test/parser-limits/cli-parsers.test.ts",
   "test/parser-limits/parsers.test.ts",
+  "worker/features/backups/checks.test.ts",
   "worker/features/backups/restic/deleted-files.test.ts",
   "worker/features/standby/snapshot.test.ts",
 ];
@@ -85,8 +106,6 @@ function getProject(file: string, source: string): Project {
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
   // It starts managers, but every change to a stored type must run it.
   if (file === "test/releases/releases.test.ts") return "workflow";
-  // It starts the docker CLI hundreds of times.
-  if (file === "cli/test/gate-property.test.ts") return "integration";
   if (simulation.test(file)) return "simulation";
   if (!asynchronousCode.test(source)) return "sync";
   if (integration.test(file)) return processState.test(source) ? "isolated-integration" : "integration";
