@@ -4,15 +4,10 @@ import { isReservation } from "../../model/http/reservation.ts";
 import { RouteIndex, type RouteUrl } from "../../model/http/route-index.ts";
 import { hasUrl, type LabeledRoute, listLabeledRoutes } from "../../model/http/serving-route.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
-import { getRequestedService } from "../../model/release/hold.ts";
+import { isPlaceholder } from "../../model/service/placeholder.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { IndexedView } from "./reads.ts";
 import { getRoutes } from "./routes.ts";
-
-/** Whether the service closes the URLs of a removed service. The reservations of a deploy have networks instead. */
-export function isPlaceholder(service: Service): boolean {
-  return isReservation(service.spec) && (getRequestedService(service).spec.TaskTemplate.Networks ?? []).length === 0;
-}
 
 export function listPlaceholders(view: IndexedView, stack: string | undefined): readonly Service[] {
   return listRoutedServices(view, stack).filter(isPlaceholder);

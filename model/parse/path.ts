@@ -17,6 +17,8 @@ export function cleanPath(path: string): string {
   return `/${names.join("/")}`;
 }
 
+const encoder = new TextEncoder();
+
 export function byteLength(text: string): number {
-  return Buffer.byteLength(text);
+  return encoder.encode(text).length;
 }

@@ -1,5 +1,6 @@
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
+import type { RouteUrl } from "../../../model/http/route-index.ts";
 import { hasUrl, listLabeledRoutes, listWeakenedUrls } from "../../../model/http/serving-route.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
@@ -52,21 +53,18 @@ function reserveExposedUrls(draft: Draft, removed: Service, context: Context): r
 
 /**
  * Removes the placeholders that a route has replaced. The gate asks before a new service replaces one with a public
- * route, so only `created` may do that.
+ * route, so only `created` may do that. A stack revision has a step of its own for placeholders.
  */
 export function removeReplacedPlaceholders(draft: Draft, created: ServiceSpec, context: Context): void {
-  if (getServiceSettings(created).routes.length === 0) return;
+  const own = getServiceSettings(created).routes;
+  if (own.length === 0 || context.execute !== undefined) return;
+  const isOwn = ({ host, path }: RouteUrl): boolean => own.some((route) => hasUrl(route, host, path));
   removePlaceholders(
     draft,
-    listPlaceholders(draft, created.Labels[stackLabel]),
+    created.Labels[stackLabel],
     context,
-    (routes, each) =>
-      routes.replaces(each) && routes.listOpenUrls(each).every(({ host, path }) => serves(created, host, path)),
+    (routes, each) => routes.replaces(each) && routes.listOpenUrls(each).every(isOwn),
   );
-}
-
-function serves(spec: ServiceSpec, host: string, path: string): boolean {
-  return getServiceSettings(spec).routes.some((route) => hasUrl(route, host, path));
 }
 
 /**
@@ -74,27 +72,26 @@ function serves(spec: ServiceSpec, host: string, path: string): boolean {
  * service before it creates the new one, but only `docker stack rm` removes the stack's networks.
  */
 export function removeUnusedPlaceholders(draft: Draft, stack: string | undefined, context: Context): void {
-  const placeholders = listPlaceholders(draft, stack);
-  if (placeholders.length === 0) return;
+  if (context.execute !== undefined) return;
   const isOwn = ({ spec, removedAt }: Network): boolean => removedAt === undefined && spec.Labels[stackLabel] === stack;
-  if (stack !== undefined && [...draft.all("network")].some(isOwn)) return;
+  const hasNetwork = (): boolean => stack !== undefined && [...draft.all("network")].some(isOwn);
   removePlaceholders(
     draft,
-    placeholders,
+    stack,
     context,
-    (routes, each) => !routes.needs(each) && routes.listOpenUrls(each).length === 0,
+    (routes, each) => !hasNetwork() && !routes.needs(each) && routes.listOpenUrls(each).length === 0,
   );
 }
 
-/** A stack revision has a step of its own for that. */
 function removePlaceholders(
   draft: Draft,
-  placeholders: readonly Service[],
+  stack: string | undefined,
   context: Context,
   isDone: (routes: UnreservedRoutes, placeholder: Service) => boolean,
 ): void {
-  if (placeholders[0] === undefined || context.execute !== undefined) return;
-  const routes = new UnreservedRoutes(draft, placeholders[0].spec.Labels[stackLabel]);
+  const placeholders = listPlaceholders(draft, stack);
+  if (placeholders.length === 0) return;
+  const routes = new UnreservedRoutes(draft, stack);
   for (const placeholder of placeholders)
     if (isDone(routes, placeholder)) removeService(draft, { kind: "removeService", id: placeholder.id }, context);
 }

@@ -119,7 +119,7 @@ test("keeps the previous route port for tasks that an update is about to replace
   expect(listBackendPorts()).toEqual([4000]);
   scenario.run("update web image=web:2 skein.http.port=5000");
   expect(listBackendPorts()).toEqual([4000]);
-  scenario.run("work");
+  scenario.runAll("work", "wait 5000");
   expect(listBackendPorts()).toEqual([5000]);
 });
 
@@ -135,7 +135,7 @@ test("keeps the old tasks' port, protocol and paths until the release command ha
   expect(listItems("routes")[0]?.routes).toMatchObject([
     { hosts: ["b.test"], allow: ["10.0.0.0/8"], isHttp2: false, stripPath: false, backends: [{ port: 3000 }] },
   ]);
-  scenario.runAll("update web image=web:3", "work", "report web.release-b=complete", "work");
+  scenario.runAll("update web image=web:3", "work", "report web.release-b=complete", "work", "wait 5000");
   expect(listItems("routes")[0]?.routes).toMatchObject([
     { isHttp2: true, stripPath: true, backends: [{ port: 4000 }] },
   ]);
@@ -149,7 +149,7 @@ test.each([
   const api = "skein.http.api.host=a.test skein.http.api.path=/api skein.http.api.port=4000";
   scenario.runAll(`update web image=web:2 skein.release.command=migrate ${api}`, "work");
   expect(listBackendPorts()).toEqual([3000, port]);
-  scenario.runAll("report web.release-a=complete", "work");
+  scenario.runAll("report web.release-a=complete", "work", "wait 5000");
   expect(listBackendPorts()).toEqual([3000, 4000]);
 });
 

@@ -2,6 +2,7 @@ import { omit } from "../../../../base/collections.ts";
 import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { needsImageStore } from "../../../../model/image/lookup.ts";
+import { isPlaceholder } from "../../../../model/service/placeholder.ts";
 import { type ConfiguredService, isJob, type Service } from "../../../../model/service/service.ts";
 import { precondition } from "../../../../model/shared/error.ts";
 import { asId, type ServiceId } from "../../../../model/shared/id.ts";
@@ -10,7 +11,7 @@ import { listUnusedReservations } from "../../../../model/stack/route-reservatio
 import { requireRow } from "../../../control/check.ts";
 import { evaluateHealth, hasAbandonedReplica } from "../../../plan/rollout/health.ts";
 import type { Draft } from "../../../store/draft.ts";
-import { isPlaceholder, UnreservedRoutes } from "../../../store/placeholders.ts";
+import { UnreservedRoutes } from "../../../store/placeholders.ts";
 import { findStackService, listServices } from "../history.ts";
 import { toStoppedSpec } from "../order/order.ts";
 import { withForceUpdate } from "../recorded-spec.ts";
