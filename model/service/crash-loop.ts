@@ -49,7 +49,7 @@ export function isCrashLooping(task: Task, slotTasks: readonly Task[]): boolean 
 }
 
 /** Whether the task has crashed soon after its start, like the previous task of its slot. */
-export function isRepeatedCrash(task: Task, slotTasks: readonly Task[]): boolean {
+function isRepeatedCrash(task: Task, slotTasks: readonly Task[]): boolean {
   if (!isEarlyCrash(task)) return false;
   const previous = findPreviousTask(task, slotTasks);
   // The first attempt may follow a crash of the old version, so without task history it takes one more crash.
