@@ -51,6 +51,11 @@ export const extendedSuites: readonly Part[] = [
     files: featureFiles,
     env: { SKEIN_LAB: `${labPrefix}b`, SKEIN_E2E_EMPTY: "1" },
   }),
+  suite("upgrade", `upgrade from version ${previousCommit}, and rollback`, {
+    config: "test/e2e/upgrade.config.ts",
+    files: [mainUpgradeFile],
+    download: downloadPreviousVersion,
+  }),
   suite("hosts", "restore, skein doctor and other tests with their own lab", {
     config: "test/e2e/own-lab.config.ts",
     files: ownLabFiles,
@@ -62,11 +67,6 @@ export const extendedSuites: readonly Part[] = [
   suite("network", "the data plane", {
     config: "overlay-net/io/test/vitest.config.ts",
     files: networkFiles.filter((file) => !isFirewallTest(file)),
-  }),
-  suite("upgrade", `upgrade from version ${previousCommit}, and rollback`, {
-    config: "test/e2e/upgrade.config.ts",
-    files: [mainUpgradeFile],
-    download: downloadPreviousVersion,
   }),
 ];
 
