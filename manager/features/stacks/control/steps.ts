@@ -1,5 +1,5 @@
 import { omit } from "../../../../base/collections.ts";
-import { flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
+import { filterPausably, flatMapPausably, type Pausable } from "../../../../base/pausable.ts";
 import { isReservation } from "../../../../model/http/reservation.ts";
 import { needsImageStore } from "../../../../model/image/lookup.ts";
 import { isPlaceholder } from "../../../../model/service/placeholder.ts";
@@ -51,7 +51,7 @@ function* listFinishedReservations(draft: Draft, input: StepInput): Pausable<rea
   // The gate asks before a deploy replaces a placeholder with a public route, but it never refuses a rollback.
   const isKept = (placeholder: Service): boolean =>
     routes.needs(placeholder) || (input.rollbackTo !== undefined && routes.listOpenUrls(placeholder).length > 0);
-  return unused.filter((service) => !isPlaceholder(service) || !isKept(service));
+  return yield* filterPausably(unused, (service) => !isPlaceholder(service) || !isKept(service));
 }
 
 function writeService(
