@@ -30,9 +30,10 @@ function listReopenedUrls({ before: view, after: outcome, services, changed }: T
   const routed = changed.flatMap(({ before, after }) =>
     after && getRoutes(after).length > 0 ? { before, after } : [],
   );
-  const kept = services.find(({ after }) => getRoutes(after).length > 0)?.after;
-  const stack = kept?.spec.Labels[stackLabel];
-  const placeholders = kept === undefined ? [] : listPlaceholders(view, stack);
+  const anyRouted = services.find(({ after }) => getRoutes(after).length > 0)?.after;
+  if (anyRouted === undefined) return [];
+  const stack = anyRouted.spec.Labels[stackLabel];
+  const placeholders = listPlaceholders(view, stack);
   if (placeholders.length === 0) return [];
   const routes = new UnreservedRoutes(outcome, stack);
   const has = (service: Service | undefined, { host, path }: OpenUrl): boolean =>
@@ -49,7 +50,7 @@ function listReopenedUrls({ before: view, after: outcome, services, changed }: T
     if (first === undefined) return [];
     const url = first.path === "/" ? first.host : first.host + first.path;
     const Service = routed.find(({ after }) => after.spec.Labels === first.serving.labels)?.after.spec.Name;
-    const Message = `${describeOpening(Service, url, more.length)}, which ${Name} closes because its protected service was removed: to keep the protection, set allow, auth or forward-auth on the route that serves it`;
+    const Message = `${describeOpening(Service, url, more.length)}, which the placeholder ${Name} has blocked since its protected service was removed: to keep the protection, set allow, auth or forward-auth on the route that serves it`;
     return [{ Kind: "access", Name: toLossName("access", url), ...(Service !== undefined && { Service }), Message }];
   });
 }

@@ -44,7 +44,9 @@ test.each([
   ["another service", { web: `${web} ${publicAdmin.replaceAll("http.", "http.admin.")}`, reports }],
 ])("asks before a deploy gives the closed URL to a public route of %s", async (_, file) => {
   await removeAdmin();
-  await expect(client.deploy(file)).rejects.toThrow(`opens a.test/admin, which ${placeholder} closes`);
+  await expect(client.deploy(file)).rejects.toThrow(
+    `opens a.test/admin, which the placeholder ${placeholder} has blocked`,
+  );
   expect(isClosed()).toBe(true);
   client.query = "accept=access:a.test/admin";
   await client.deploy(file);

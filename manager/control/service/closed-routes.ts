@@ -21,7 +21,7 @@ import { removeService } from "./service.ts";
  * get the protected URLs of a removed service, a placeholder shows the maintenance page there.
  */
 
-/** A stack revision needs no reservation here, because it removes services in a safe order. */
+/** A stack revision needs no placeholder here, because it removes services in a safe order. */
 export function removeServiceAndCloseRoutes(
   draft: Draft,
   command: Command & { kind: "removeService" },

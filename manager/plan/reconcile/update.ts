@@ -71,9 +71,10 @@ export interface UpdateInput {
  */
 export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving: movingSlots = [] } = input;
-  // Only slots with several tasks can have both an old task to stop and a new task to take over.
   const overlapEnd = getOverlapEnd(input, getOwnUpdateConfig(service));
-  const slotsWithMultipleTasks = overlapEnd > input.now ? [] : steady.filter(({ wanted }) => wanted.length > 1);
+  const isOverlapping = overlapEnd > input.now;
+  // Only slots with several tasks can have both an old task to stop and a new task to take over.
+  const slotsWithMultipleTasks = isOverlapping ? [] : steady.filter(({ wanted }) => wanted.length > 1);
   const primary = findPrimarySlot(input.slots);
   const handovers = new Map(
     slotsWithMultipleTasks.map((slot) => [
@@ -81,7 +82,7 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
       (slot === primary ? postponePrimary(slot, input) : undefined) ?? stopReplacedTasks(slot, input),
     ]),
   );
-  const stopped = { actions: [...handovers.values()].flat(), wakeAt: overlapEnd > input.now ? overlapEnd : never };
+  const stopped = { actions: [...handovers.values()].flat(), wakeAt: isOverlapping ? overlapEnd : never };
   const state = service.updateStatus?.state;
   if (state === "paused" || state === "rollback_paused") return stopped;
   const crashed = findLateCrash(input.slots, input);
