@@ -29,16 +29,19 @@ const recheckMs = 2_000;
 
 interface ProbedTask {
   readonly healthProbe?: HealthProbe;
+  readonly container?: Pick<ContainerStatus, "health"> | undefined;
 }
 
 /**
- * One early pass proves little, so a running task is checked again during the default monitor period, and for as long as
- * it fails. The engine would report the failure only after all retries.
+ * One early pass proves little, so a running task is checked again during the default monitor period, then less and less
+ * often until the engine's own check has passed, and for as long as it fails. The engine would report the failure only
+ * after all retries.
  */
-export function getRecheckTime({ healthProbe }: ProbedTask): MonotonicTime {
+export function getRecheckTime({ healthProbe, container }: ProbedTask): MonotonicTime {
   if (healthProbe?.firstPassedAt === undefined) return never;
-  const at = healthProbe.at + recheckMs;
-  return healthProbe.hasPassed && at > healthProbe.firstPassedAt + times.updateMonitorMs ? never : at;
+  const { at, hasPassed, firstPassedAt } = healthProbe;
+  if (!hasPassed || at + recheckMs <= firstPassedAt + times.updateMonitorMs) return at + recheckMs;
+  return container?.health === "starting" ? at + Math.max(recheckMs, (at - firstPassedAt) / 2) : never;
 }
 
 /** A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. */
