@@ -70,12 +70,27 @@ test("asks before a single new service opens the closed URL", async () => {
   expect(isClosed()).toBe(false);
 });
 
-test("keeps the placeholder while `docker stack deploy --prune` replaces the public service", async () => {
-  await removeAdmin({ web, admin });
-  remove("shop_web");
-  const [{ Spec: spec }] = client.toServices({ site: web });
-  scenario.world.mustRun({ kind: "createService", spec, by: "ci" });
-  expect(isClosed()).toBe(true);
+test.each([
+  ["shop_admin", "shop_web"],
+  ["shop_web", "shop_admin"],
+])(
+  "closes the path if `docker stack deploy --prune` removes %s and %s, and adds a public service",
+  async (...names) => {
+    await client.deploy({ web, admin });
+    for (const name of names) remove(name);
+    const [{ Spec: spec }] = client.toServices({ site: web });
+    scenario.world.mustRun({ kind: "createService", spec, by: "ci" });
+    expect(isClosed()).toBe(true);
+  },
+);
+
+test.each([
+  ["a whole protected host", `${web} skein.http.allow=192.0.2.0/24`],
+  ["a host with a protected path", `${web} ${admin.replaceAll("http.", "http.admin.")}`],
+])("leaves no placeholder for a service that had %s to itself", async (_, options) => {
+  await client.deploy({ admin: options });
+  remove("shop_admin");
+  expect(isClosed()).toBe(false);
 });
 
 test("removes the placeholder with the stack's network", async () => {

@@ -1,7 +1,13 @@
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
-import type { RouteUrl } from "../../../model/http/route-index.ts";
-import { hasUrl, listLabeledRoutes, listWeakenedUrls } from "../../../model/http/serving-route.ts";
+import { RouteIndex, type RouteUrl } from "../../../model/http/route-index.ts";
+import {
+  hasUrl,
+  isProtected,
+  type LabeledRoute,
+  listLabeledRoutes,
+  listWeakenedUrls,
+} from "../../../model/http/serving-route.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Network } from "../../../model/network/network.ts";
@@ -37,8 +43,12 @@ export function removeServiceAndCloseRoutes(
 
 function reserveExposedUrls(draft: Draft, removed: Service, context: Context): readonly string[] {
   const own = listLabeledRoutes(removed.spec.Labels);
-  const weakened = listWeakenedUrls(own, [], listHostSharers(draft, removed).flatMap(listLabeledRoutes));
-  const exposed = own.filter((each) => weakened.some(({ source }) => source === each));
+  const others = listHostSharers(draft, removed).flatMap(listLabeledRoutes);
+  const sources = new Set([
+    ...listWeakenedUrls(own, [], others).map(({ source }) => source),
+    ...(isDeployed(draft, removed.spec.Labels[stackLabel]) ? listOrphanedPaths(own, others) : []),
+  ]);
+  const exposed = own.filter((each) => sources.has(each));
   if (exposed.length === 0) return [];
   const { spec: old } = getRequestedService(removed);
   const withoutNetworks = { ...old, TaskTemplate: { ...old.TaskTemplate, Networks: [] } };
@@ -49,6 +59,20 @@ function reserveExposedUrls(draft: Draft, removed: Service, context: Context): r
   draft.put("service", { id: context.mint<"service">(), meta: newMeta(context.now), spec, specVersion: 1, endpoint });
   const urls = exposed.map(({ route }) => `${route.hosts[0]}${route.path}`).join(", ");
   return [`${urls} shows the maintenance page. To let a public route serve it, run: skein service rm ${spec.Name}`];
+}
+
+/** Returns the protected paths that no route covers, as when `--prune` has just removed a renamed public service. */
+function listOrphanedPaths(own: readonly LabeledRoute[], others: readonly LabeledRoute[]): readonly LabeledRoute[] {
+  const routes = new RouteIndex([...own.filter((each) => !isProtected(each) || each.route.path === "/"), ...others]);
+  return own.filter(
+    (each) => isProtected(each) && each.route.hosts.some((host) => routes.find(host, each.route.path) === undefined),
+  );
+}
+
+/** `docker stack deploy --prune` can remove all services of a stack, but only `docker stack rm` removes its networks. */
+function isDeployed(draft: Draft, stack: string | undefined): boolean {
+  const isOwn = ({ spec, removedAt }: Network): boolean => removedAt === undefined && spec.Labels[stackLabel] === stack;
+  return stack !== undefined && [...draft.all("network")].some(isOwn);
 }
 
 /**
@@ -67,19 +91,14 @@ export function removeReplacedPlaceholders(draft: Draft, created: ServiceSpec, c
   );
 }
 
-/**
- * Removes the placeholders of a stack that is being removed. `docker stack deploy --prune` removes a renamed public
- * service before it creates the new one, but only `docker stack rm` removes the stack's networks.
- */
+/** Removes the placeholders of a stack that is being removed. */
 export function removeUnusedPlaceholders(draft: Draft, stack: string | undefined, context: Context): void {
   if (context.execute !== undefined) return;
-  const isOwn = ({ spec, removedAt }: Network): boolean => removedAt === undefined && spec.Labels[stackLabel] === stack;
-  const hasNetwork = (): boolean => stack !== undefined && [...draft.all("network")].some(isOwn);
   removePlaceholders(
     draft,
     stack,
     context,
-    (routes, each) => !hasNetwork() && !routes.needs(each) && routes.listOpenUrls(each).length === 0,
+    (routes, each) => !isDeployed(draft, stack) && !routes.needs(each) && routes.listOpenUrls(each).length === 0,
   );
 }
 
