@@ -255,8 +255,10 @@ function getServiceFingerprint(service: Service | undefined): string {
     getIngressPorts(service),
     getPublishOptions(service),
     getServiceSettings(spec).onLost.kind,
+    // The current spec decides which task of a slot stands by.
+    service.specVersion,
     // The previous spec decides whether the old tasks of an update run the check.
-    getServiceSettings(spec).checks.primary && [service.specVersion, service.previousSpec?.Labels],
+    getServiceSettings(spec).checks.primary && [service.previousSpec?.Labels],
   ]);
 }
 

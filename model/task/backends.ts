@@ -29,21 +29,30 @@ export function isUnconfirmed(task: Task): boolean {
 
 /** Selects the tasks that receive a service's load-balanced traffic. */
 export function selectBackends(service: Service, tasks: readonly Task[]): readonly Task[] {
-  if (getServiceSettings(service.spec).checks.primary === undefined) return selectReadyTasks(tasks);
+  if (getServiceSettings(service.spec).checks.primary === undefined) return selectReadyTasks(service, tasks);
   const primary = findPrimary(tasks);
-  return primary === undefined ? selectReadyTasks(listUncheckedTasks(service, tasks)) : [primary];
+  return primary === undefined ? selectReadyTasks(service, listUncheckedTasks(service, tasks)) : [primary];
 }
 
 /**
  * A node is also down if only its skeind or its engine has failed, so unconfirmed tasks are better than no backend.
  * They are left out next to a ready task, because a frozen host accepts connections without serving them.
  */
-function selectReadyTasks(tasks: readonly Task[]): readonly Task[] {
+function selectReadyTasks(service: Service, tasks: readonly Task[]): readonly Task[] {
   const ready = tasks.filter(isBackend);
   // One failed health check must not take the last tasks of a service offline.
   const healthy = ready.filter((task) => !failsHealthRecheck(task));
-  if (healthy.length > 0) return healthy;
+  if (healthy.length > 0) return withoutStandbyTasks(service, healthy);
   return ready.length > 0 ? ready : listUnreplacedTasks(tasks).filter((task) => !withholdsTraffic(task.status.checks));
+}
+
+/** An old task beside a healthy task of the current spec only stands by for a rollback, so that clients see one version. */
+function withoutStandbyTasks({ specVersion }: Service, tasks: readonly Task[]): readonly Task[] {
+  const isOld = (task: Task): boolean => isReplica(task) && task.specVersion !== specVersion;
+  if (!tasks.some(isOld)) return tasks;
+  const current = tasks.filter((task) => isReplica(task) && !isOld(task) && task.status.closedPorts === undefined);
+  const updatedSlots = new Set(current.map(getSlot));
+  return tasks.filter((task) => !isOld(task) || !updatedSlots.has(getSlot(task)));
 }
 
 /** Whether only the primary may receive the service's traffic, so that connections to the other tasks are reset. */

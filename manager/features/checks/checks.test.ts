@@ -88,13 +88,14 @@ test("keeps a single replica's old task in service until the update of a failing
   script = new ScenarioRunner();
   run("create db order=start-first onfail=rollback", "work", "update db image=db:2", "work");
   const [old, { id: taskId, nodeId }] = script.world.state.tasks();
+  const listBackends = () => selectBackends(getService(), [...script.world.state.tasks()]).map(({ id }) => id);
+  expect(listBackends(), "the old task only stands by").toEqual([taskId]);
   const checks = { ready: healthRecheckFailure };
   script.world.observe({
     kind: "reports",
     nodeId,
     reports: [{ taskId, state: "running", timestamp: 0, message: "", checks }],
   });
-  const listBackends = () => selectBackends(getService(), [...script.world.state.tasks()]).map(({ id }) => id);
   run("wait 30000");
   expect(listBackends()).toEqual([old.id]);
   run("wait 31000", "work");

@@ -40,8 +40,12 @@ describe("order", () => {
     expect([cluster.states, cluster.runningImages]).toEqual([["succeeded"], ["api:1", "web:1"]]);
   });
 
-  test("monitors an updated chain of services once", async () => {
-    const file = (tag: number) => ({ ...chain(tag), worker: `image=worker:${tag} after=web` });
+  test.each(["stop-first", "start-first"])("monitors a %s update of a chain of services once", async (order) => {
+    const file = (tag: number) => ({
+      api: `image=api:${tag} order=${order}`,
+      web: `image=web:${tag} order=${order} after=api`,
+      worker: `image=worker:${tag} order=${order} after=web`,
+    });
     await cluster.deploy(file(1));
     await cluster.admin.deploy(file(2));
     expect(await cluster.finish(), "less than two monitor periods").toBeLessThan(10);

@@ -83,7 +83,7 @@ test.each([
   [1, "update web image=web:2", 3_000],
   [1, "restart web", 3_000],
   [2, "update web image=web:2", proxyDrainTimeoutMs],
-  [1, "update web image=web:2 order=start-first monitor=1", proxyDrainTimeoutMs],
+  [1, "update web image=web:2 order=start-first onfail=continue", proxyDrainTimeoutMs],
   [1, "stop web", proxyDrainTimeoutMs],
 ])(
   "shortens the drain only if new requests are waiting for a replacement task (%i replicas, %s)",

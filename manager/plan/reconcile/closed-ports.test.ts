@@ -169,7 +169,7 @@ describe("the port of a task", () => {
       fixture.reportNewest("failed");
       expect(fixture.backendPorts).toEqual([4000]);
     }
-    fixture.runAll("update web image=web:16", "work", "wait 5000");
+    fixture.runAll("update web image=web:16", "work");
     expect(fixture.backendPorts).toEqual([8015]);
   });
 

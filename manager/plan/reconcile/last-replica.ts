@@ -47,7 +47,7 @@ export function findKeptReplica(
 
 /**
  * Returns the time until which the only replica of a service keeps its old task beside the new task of a start-first
- * update. No other replica can test the new spec first.
+ * update. No other replica can test the new spec first. The old task gets traffic only if the new task fails.
  */
 export function getOverlapEnd({ service, slots, view }: Input, config: UpdateConfig = {}): Instant {
   const [slot] = slots;
@@ -55,11 +55,8 @@ export function getOverlapEnd({ service, slots, view }: Input, config: UpdateCon
   if (service.updateStatus?.state.startsWith("rollback") === true || replacesAllRegardless(config)) return 0;
   const [next, ...others] = slot.wanted.filter((task) => !isOutdated(task, service, view));
   if (next === undefined || others.length > 0 || mountsData(next.spec)) return 0;
-  return failsHealthRecheck(next) ? never : getStableAt(next, slot.tasks, config) - drainLeadMs;
+  return failsHealthRecheck(next) ? never : getStableAt(next, slot.tasks, config);
 }
-
-/** The old task must have left load balancing when the update completes, because a pipeline then tests the new version. */
-const drainLeadMs = 500;
 
 /** Whether the user has requested to replace all tasks at once, or however many of them fail. */
 function replacesAllRegardless({ Parallelism, FailureAction, MaxFailureRatio = 0 }: UpdateConfig): boolean {

@@ -8,9 +8,11 @@ import { isStopped } from "../../../model/labels/stopped.ts";
 import { getReportedUpdateState, getServingService, isCanaryPhase, isReplica } from "../../../model/release/hold.ts";
 import { getStableAt } from "../../../model/service/crash-loop.ts";
 import { describeRemovedMembers } from "../../../model/service/members.ts";
+import { mountsData } from "../../../model/service/mount-kind.ts";
 import { type ConfiguredService, getMode, isJob } from "../../../model/service/service.ts";
 import { describeTaskFailure, type UpdateFailure } from "../../../model/service/update-failure.ts";
 import type { StackFailure } from "../../../model/stack/api.ts";
+import { isBackend, selectBackends } from "../../../model/task/backends.ts";
 import { describeMissingPrimary, describeUnready, failsReadyCheck } from "../../../model/task/checks.ts";
 import { describeClosedPorts } from "../../../model/task/closed-ports.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
@@ -81,9 +83,12 @@ export function evaluateHealth(view: View, service: ConfiguredService): Health {
 
 /** A restarted replica may be in a crash loop, so a rollback would not keep it, even if a dependent had used its data. */
 function hasUnprovenReplica(view: View, service: ConfiguredService): boolean {
-  return [...view.tasksOfService(service.id)].some(
-    (task) => isReplica(task) && isLive(task) && (task.restart !== undefined || isOutdated(task, service, view)),
-  );
+  const tasks = [...view.tasksOfService(service.id)];
+  const backends = new Set(selectBackends(service, tasks));
+  const isStandby = (task: Task): boolean => isBackend(task) && !backends.has(task) && !mountsData(task.spec);
+  return tasks
+    .filter((task) => isReplica(task) && isLive(task))
+    .some((task) => (isOutdated(task, service, view) ? !isStandby(task) : task.restart !== undefined));
 }
 
 /**

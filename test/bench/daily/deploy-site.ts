@@ -74,7 +74,8 @@ export function writeProject(site: Site, version: string, tool: "skein" | "compo
       healthcheck: site.healthcheck,
       deploy: { replicas: site.replicas },
       ...(index > 0 && { depends_on: [`app${index - 1}`] }),
-      ...(index === site.services - 1 && { ports: [`${published}:80`] }),
+      // A published port makes an update start-first, which is the slower order for a chain.
+      ports: [`${index === site.services - 1 ? published : site.port + 1 + index}:80`],
     },
   ]);
   mkdirSync(directory, { recursive: true });
