@@ -42,9 +42,9 @@ describe("order", () => {
 
   test.each(["stop-first", "start-first"])("monitors a %s update of a chain of services once", async (order) => {
     const file = (tag: number) => ({
-      api: `image=api:${tag} order=${order}`,
-      web: `image=web:${tag} order=${order} after=api`,
-      worker: `image=worker:${tag} order=${order} after=web`,
+      api: `image=api:${tag} order=${order} parallel=1`,
+      web: `image=web:${tag} order=${order} parallel=1 after=api`,
+      worker: `image=worker:${tag} order=${order} parallel=1 after=web`,
     });
     await cluster.deploy(file(1));
     await cluster.admin.deploy(file(2));
