@@ -1,7 +1,7 @@
 import { getCoveringWildcard } from "../../model/http/claims.ts";
 import { findAccessSources, indexAccessSettings } from "../../model/http/inherited-access.ts";
 import { isReservation } from "../../model/http/reservation.ts";
-import { RouteIndex, type RouteUrl } from "../../model/http/route-index.ts";
+import { hasHost, RouteIndex, type RouteUrl } from "../../model/http/route-index.ts";
 import { hasUrl, type LabeledRoute, listLabeledRoutes } from "../../model/http/serving-route.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { isPlaceholder } from "../../model/service/placeholder.ts";
@@ -34,7 +34,7 @@ export class UnreservedRoutes {
     return getRoutes(placeholder).some((route) =>
       [...this.#routes.listUrls(route)].some(({ host, path }) => {
         // The route of an exact host inherits from a wildcard, and so does not replace it.
-        const own = route.hosts.includes(host) ? host : (getCoveringWildcard(host) ?? host);
+        const own = hasHost(route, host) ? host : (getCoveringWildcard(host) ?? host);
         return !this.#hasUrl(own, route.path) && this.#routes.find(host, path) !== undefined;
       }),
     );

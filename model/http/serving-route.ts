@@ -65,9 +65,9 @@ export function* listWeakenedUrlsPausably(
   after: readonly LabeledRoute[],
   others: readonly LabeledRoute[],
 ): Pausable<readonly WeakenedUrl[]> {
-  const describe = ({ labels, route }: LabeledRoute): string =>
-    JSON.stringify([route.hosts, route.path, accessKeys.map((key) => labels[getRouteLabel(route.name, key)])]);
-  const isSame = before.length === after.length && before.map(describe).join() === after.map(describe).join();
+  const isSame =
+    before.length === after.length &&
+    before.map(getAccessFingerprint).join() === after.map(getAccessFingerprint).join();
   if (isSame) return [];
   const [old, updated] = [new RouteIndex([...before, ...others]), new RouteIndex([...after, ...others])];
   const oldSettings = indexAccessSettings([...before, ...others]);
@@ -99,6 +99,11 @@ export function* listWeakenedUrlsPausably(
     yield;
   }
   return weakened;
+}
+
+/** Two routes with the same fingerprint have the same URLs and restrictions. */
+export function getAccessFingerprint({ labels, route }: LabeledRoute): string {
+  return JSON.stringify([route.hosts, route.path, accessKeys.map((key) => labels[getRouteLabel(route.name, key)])]);
 }
 
 function lacksRestriction(successor: LabeledRoute | undefined, source: LabeledRoute, key: AccessKey): boolean {

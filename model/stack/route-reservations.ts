@@ -1,9 +1,15 @@
-import { flatMapPausably, type Pausable } from "../../base/pausable.ts";
+import { flatMapPausably, mapPausably, type Pausable } from "../../base/pausable.ts";
 import { findAccessSources, indexAccessSettings } from "../http/inherited-access.ts";
 import { getReservationName, isReservation } from "../http/reservation.ts";
 import { getRouteLabel } from "../http/route.ts";
 import { RouteIndex } from "../http/route-index.ts";
-import { hasUrl, isLessRestricted, isProtected, type LabeledRoute } from "../http/serving-route.ts";
+import {
+  getAccessFingerprint,
+  hasUrl,
+  isLessRestricted,
+  isProtected,
+  type LabeledRoute,
+} from "../http/serving-route.ts";
 import { stackLabel } from "../labels/affinity.ts";
 import { imageLabel } from "../service/compose-origin.ts";
 import { listNamedRoutes, type NamedLabels, type NamedRoute, type OrderedSpec } from "./spec.ts";
@@ -24,9 +30,9 @@ export function* listReservations(
   existing: readonly NamedLabels[],
 ): Pausable<readonly ReservationSpec[]> {
   const oldRoutes = yield* listNamedRoutes(existing.filter((spec) => !isReservation(spec)));
-  const before = new RouteIndex(oldRoutes);
   const routes = yield* listNamedRoutes(specs);
-  const after = new RouteIndex(routes);
+  if (yield* haveSameAccess(oldRoutes, routes)) return [];
+  const [before, after] = [new RouteIndex(oldRoutes), new RouteIndex(routes)];
   const settings = indexAccessSettings(routes);
   const isExposed = (source: NamedRoute, host: string, path: string): boolean => {
     const serving = after.find(host, path);
@@ -66,6 +72,14 @@ export function* listReservations(
     const own = exposedByName.get(spec.Name);
     return own === undefined ? [] : [toReservation(spec, own)];
   });
+}
+
+/** Most deploys change no route, and neither does the end of a deploy that succeeded. They need no look at each URL. */
+function* haveSameAccess(before: readonly NamedRoute[], after: readonly NamedRoute[]): Pausable<boolean> {
+  if (before.length !== after.length) return false;
+  const describe = (each: NamedRoute): string => each.name + getAccessFingerprint(each);
+  const known = new Set(yield* mapPausably(before, describe));
+  return (yield* mapPausably(after, describe)).every((each) => known.has(each));
 }
 
 /** Keeps a reservation that is still needed, because an automatic rollback has removed the protected route again. */
