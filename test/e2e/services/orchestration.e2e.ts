@@ -353,7 +353,7 @@ test("changes the address of a published port without restarting tasks", async (
   await eventually("the port to be closed to external clients", async () => !(await responses()));
   const managerHost = ["sh", "-c", "printf 'GET /hostname HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 3 127.0.0.1 18082"];
   expect((await lab.exec("w2", managerHost)).stdout).toContain("200 OK");
-  await update("--label-rm", "skein.publish-on");
+  await update("--label-rm", "skein.publish-on", "--label-add", "skein.accept=access:site+ports+all");
   await eventually("the port to respond again", responses);
   expect(await runningContainers("site")).toEqual(before);
   await removed("site");
