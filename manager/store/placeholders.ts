@@ -13,6 +13,17 @@ export function listPlaceholders(view: IndexedView, stack: string | undefined): 
   return listRoutedServices(view, stack).filter(isPlaceholder);
 }
 
+/** Returns the placeholders among the services whose URLs no route would serve. A deploy in progress may still add one. */
+export function selectUnusedPlaceholders(view: IndexedView, services: readonly Service[]): readonly Service[] {
+  const stacks = Map.groupBy(services.filter(isPlaceholder), ({ spec }) => spec.Labels[stackLabel]);
+  return [...stacks].flatMap(([stack, placeholders]) => {
+    const revision = stack === undefined ? undefined : view.stack(stack)?.revisions.at(-1);
+    if (revision !== undefined && revision.finishedAt === undefined) return [];
+    const routes = new UnreservedRoutes(view, stack);
+    return placeholders.filter((each) => routes.isUnused(each));
+  });
+}
+
 export interface OpenUrl extends RouteUrl {
   readonly serving: LabeledRoute;
 }
@@ -38,6 +49,11 @@ export class UnreservedRoutes {
         return !this.#hasUrl(own, route.path) && this.#routes.find(host, path) !== undefined;
       }),
     );
+  }
+
+  /** Whether the placeholder could be removed without opening or redirecting a URL. */
+  isUnused(placeholder: Service): boolean {
+    return !this.needs(placeholder) && this.listOpenUrls(placeholder).length === 0;
   }
 
   /** Whether each of the placeholder's URLs has a route of its own. */

@@ -302,13 +302,12 @@ function requireOwnHost(
   throw invalid(`label ${label}: host ${host} is in use ${owner}; use another host, or remove the other route first`);
 }
 
-/** Returns the services of the stack's own previews that have exactly a host of this spec. */
-export function listPreviewHolders(view: IndexedView, spec: ServiceSpec): readonly Service[] {
+/** Returns the services outside the spec's stack that have exactly a host of this spec. */
+export function listHostHolders(view: IndexedView, spec: ServiceSpec): readonly Service[] {
   const stack = getStack(spec);
   const hosts = new Set(getServiceSettings(spec).routes.flatMap(getAllHosts));
   const keys = [...hosts].flatMap((host) => listOtherKeys(view, "hostStack", host, stack));
-  const holders = new Set(keys.flatMap((key) => view.find("service", "hostStack", key)));
-  return [...holders].filter((other) => findPreview(view, other.spec.Labels)?.parent === stack);
+  return [...new Set(keys.flatMap((key) => view.find("service", "hostStack", key)))];
 }
 
 /** Returns the keys of a host's group in the index, except the key for `value`. */

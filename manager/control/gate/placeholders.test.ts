@@ -1,7 +1,9 @@
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { summarizeRoutes } from "../../features/ingress/api/summary.ts";
+import { createPlaceholderController } from "../../features/ingress/io/placeholder-controller.ts";
 import { StackClient } from "../../features/stacks/test/client.ts";
+import { VirtualLeader } from "../../io/controller/test/virtual-leader.ts";
 import { RouteScenario, route } from "../../plan/scenario/routes.ts";
 
 const [web, reports] = [route("a.test", "tls=off"), route("a.test", "tls=off", "path=/admin/reports")];
@@ -84,13 +86,59 @@ test.each([
   },
 );
 
-test.each([
-  ["a whole protected host", `${web} skein.http.allow=192.0.2.0/24`],
-  ["a host with a protected path", `${web} ${admin.replaceAll("http.", "http.admin.")}`],
-])("leaves no placeholder for a service that had %s to itself", async (_, options) => {
-  await client.deploy({ admin: options });
-  remove("shop_admin");
+const protectedHost = `${web} skein.http.allow=192.0.2.0/24`;
+const create = (options: string, stack = "shop", key = "site") => {
+  const [{ Spec: spec }] = new StackClient(scenario.world, undefined, stack).toServices({ [key]: options });
+  const TaskTemplate = { ...spec.TaskTemplate, Networks: [] };
+  return scenario.world.mustRun({ kind: "createService", spec: { ...spec, TaskTemplate }, by: "ci" });
+};
+
+test("closes the protected path of a service that `docker stack deploy --prune` renames and makes public", async () => {
+  await removeAdmin({ admin: `${web} ${admin.replaceAll("http.", "http.admin.")}` });
+  create(web);
+  expect(isClosed()).toBe(true);
+});
+
+test("asks before `docker stack deploy --prune` renames a protected host's service and makes it public", async () => {
+  await removeAdmin({ admin: protectedHost });
+  expect(() => create(web)).toThrow("service shop_site opens a.test");
+  create(protectedHost);
   expect(isClosed()).toBe(false);
+});
+
+test("closes the path in a stack that has no network of its own", () => {
+  create(admin);
+  remove("shop_site");
+  create(web);
+  expect(scenario.world.state.serviceByName("shop_site-skein-reserved")).toBeDefined();
+});
+
+test("gives the host of an unused placeholder to another stack, but not the host of a used one", () => {
+  create(web, "shop", "web");
+  create(admin, "shop", "admin");
+  remove("shop_admin");
+  expect(() => create(web, "blog")).toThrow("host a.test is in use");
+  remove("shop_web");
+  create(web, "blog");
+  expect(isClosed()).toBe(false);
+});
+
+test("removes a placeholder after five minutes, unless a route would serve its URL", async () => {
+  const leader = new VirtualLeader(scenario.world, (port) => [createPlaceholderController(port)]);
+  onTestFinished(() => leader.stop());
+  const isClosedAfter = async (seconds: number): Promise<boolean> => {
+    await leader.clock.advance(seconds * 1_000);
+    return isClosed();
+  };
+  create(admin, "shop", "admin");
+  remove("shop_admin");
+  expect([await isClosedAfter(299), await isClosedAfter(1)]).toEqual([true, false]);
+  create(admin, "shop", "admin");
+  remove("shop_admin");
+  create(web);
+  expect(await isClosedAfter(3_600)).toBe(true);
+  remove("shop_site");
+  expect(await isClosedAfter(300)).toBe(false);
 });
 
 test("removes the placeholder with the stack's network", async () => {

@@ -37,18 +37,19 @@ export function removeServiceAndCloseRoutes(
   const result = removeService(draft, command, context);
   if (context.execute !== undefined) return result;
   const warnings = getRoutes(service).length === 0 ? [] : reserveExposedUrls(draft, service, context);
-  removeUnusedPlaceholders(draft, service.spec.Labels[stackLabel], context);
+  if (!(stackLabel in service.spec.Labels)) removeUnusedPlaceholders(draft, undefined, context);
   return { ...result, warnings: [...result.warnings, ...warnings] };
 }
 
 function reserveExposedUrls(draft: Draft, removed: Service, context: Context): readonly string[] {
   const own = listLabeledRoutes(removed.spec.Labels);
   const others = listHostSharers(draft, removed).flatMap(listLabeledRoutes);
-  const sources = new Set([
-    ...listWeakenedUrls(own, [], others).map(({ source }) => source),
-    ...(isDeployed(draft, removed.spec.Labels[stackLabel]) ? listOrphanedPaths(own, others) : []),
-  ]);
-  const exposed = own.filter((each) => sources.has(each));
+  const weakened = new Set(listWeakenedUrls(own, [], others).map(({ source }) => source));
+  const remaining = new RouteIndex(others);
+  // `docker stack deploy --prune` may be about to create the public service that takes such a URL.
+  const isVacant = ({ route }: LabeledRoute): boolean =>
+    stackLabel in removed.spec.Labels && route.hosts.some((host) => remaining.find(host, route.path) === undefined);
+  const exposed = own.filter((each) => weakened.has(each) || (isProtected(each) && isVacant(each)));
   if (exposed.length === 0) return [];
   const { spec: old } = getRequestedService(removed);
   const withoutNetworks = { ...old, TaskTemplate: { ...old.TaskTemplate, Networks: [] } };
@@ -57,22 +58,9 @@ function reserveExposedUrls(draft: Draft, removed: Service, context: Context): r
   if (earlier !== undefined) removeService(draft, { kind: "removeService", id: earlier.id }, context);
   const endpoint = { ports: [], virtualIps: [] };
   draft.put("service", { id: context.mint<"service">(), meta: newMeta(context.now), spec, specVersion: 1, endpoint });
+  if (weakened.size === 0) return [];
   const urls = exposed.map(({ route }) => `${route.hosts[0]}${route.path}`).join(", ");
   return [`${urls} shows the maintenance page. To let a public route serve it, run: skein service rm ${spec.Name}`];
-}
-
-/** Returns the protected paths that no route covers, as when `--prune` has just removed a renamed public service. */
-function listOrphanedPaths(own: readonly LabeledRoute[], others: readonly LabeledRoute[]): readonly LabeledRoute[] {
-  const routes = new RouteIndex([...own.filter((each) => !isProtected(each) || each.route.path === "/"), ...others]);
-  return own.filter(
-    (each) => isProtected(each) && each.route.hosts.some((host) => routes.find(host, each.route.path) === undefined),
-  );
-}
-
-/** `docker stack deploy --prune` can remove all services of a stack, but only `docker stack rm` removes its networks. */
-function isDeployed(draft: Draft, stack: string | undefined): boolean {
-  const isOwn = ({ spec, removedAt }: Network): boolean => removedAt === undefined && spec.Labels[stackLabel] === stack;
-  return stack !== undefined && [...draft.all("network")].some(isOwn);
 }
 
 /**
@@ -91,15 +79,12 @@ export function removeReplacedPlaceholders(draft: Draft, created: ServiceSpec, c
   );
 }
 
-/** Removes the placeholders of a stack that is being removed. */
+/** Removes the unused placeholders of a stack that has no network left, as at the end of `docker stack rm`. */
 export function removeUnusedPlaceholders(draft: Draft, stack: string | undefined, context: Context): void {
   if (context.execute !== undefined) return;
-  removePlaceholders(
-    draft,
-    stack,
-    context,
-    (routes, each) => !isDeployed(draft, stack) && !routes.needs(each) && routes.listOpenUrls(each).length === 0,
-  );
+  const isOwn = ({ spec, removedAt }: Network): boolean => removedAt === undefined && spec.Labels[stackLabel] === stack;
+  const hasNetwork = (): boolean => stack !== undefined && [...draft.all("network")].some(isOwn);
+  removePlaceholders(draft, stack, context, (routes, each) => !hasNetwork() && routes.isUnused(each));
 }
 
 function removePlaceholders(

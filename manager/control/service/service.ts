@@ -3,6 +3,7 @@ import { omit } from "../../../base/collections.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { withOlderRoutePorts } from "../../../model/http/route-ports.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/features/autoscaling.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
@@ -35,13 +36,15 @@ import {
 } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { notImplemented, precondition, SkeinError } from "../../../model/shared/error.ts";
+import { findPreview } from "../../../model/stack/preview.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
 import { isRevisionStep, type ServiceCheck } from "../../features/feature.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks, nameKey } from "../../store/index.ts";
+import { selectUnusedPlaceholders } from "../../store/placeholders.ts";
 import { resolveSpec } from "../../store/references.ts";
-import { listPreviewHolders } from "../../store/routes.ts";
+import { listHostHolders } from "../../store/routes.ts";
 import { getNextSpecVersion, resolveServiceRollback, type Version } from "../../store/service-rollback.ts";
 import { rejectSecondWriter } from "../../volume/single-writer.ts";
 import { rejectSecondDatabaseServer } from "../../volume/writers.ts";
@@ -72,7 +75,7 @@ export function createService(
     const { warnings } = overwriteConcurrentChange(draft, getRequestedService(existing), replacement, context);
     return { id: existing.id, warnings };
   }
-  const evictions = evictPreviewServices(draft, command.spec, context);
+  const evictions = evictHostHolders(draft, command.spec, context);
   const scaledSpec = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
   if (command.isStackRevision !== true) rejectSecondDatabaseServer(draft, command.spec);
   if (command.isStackRevision !== true) rejectIneffectiveSettings(draft, undefined, command.spec);
@@ -97,13 +100,20 @@ export function createService(
   return { id, warnings: [...evictions, ...warnings, ...getVolumeWarnings(draft, requireRow(draft, "service", id))] };
 }
 
-/** Removes the services of the stack's own previews that have a host of this spec. Returns a warning for each. */
-function evictPreviewServices(draft: Draft, spec: ServiceSpec, context: Context): readonly string[] {
+/**
+ * Removes the services that hold a host of this spec and yield it: those of the stack's own previews, each with a warning,
+ * and the unused placeholders of other stacks.
+ */
+function evictHostHolders(draft: Draft, spec: ServiceSpec, context: Context): readonly string[] {
   // The validation that follows reports an invalid spec.
-  return tolerateInvalidSpec(() => listPreviewHolders(draft, spec), []).map(({ id, spec: { Name } }) => {
+  const holders = tolerateInvalidSpec(() => listHostHolders(draft, spec), []);
+  const stack = spec.Labels?.[stackLabel] ?? "";
+  const previews = holders.filter((other) => findPreview(draft, other.spec.Labels)?.parent === stack);
+  for (const { id } of new Set([...previews, ...selectUnusedPlaceholders(draft, holders)]))
     removeService(draft, { kind: "removeService", id }, context);
-    return `the preview's service ${Name} is removed, because service ${spec.Name} needs its host`;
-  });
+  return previews.map(
+    ({ spec: { Name } }) => `the preview's service ${Name} is removed, because service ${spec.Name} needs its host`,
+  );
 }
 
 export function updateService(
@@ -164,7 +174,7 @@ function replaceSpec(
 ): CommandResult {
   rejectNameOrModeChange(service.spec, command.spec);
   rejectIneffectiveSettings(draft, service.spec, command.spec);
-  const evictions = evictPreviewServices(draft, command.spec, context);
+  const evictions = evictHostHolders(draft, command.spec, context);
   const resolved = withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service));
   const isDeploy = isFromComposeFile(draft, command.spec);
   const { spec: requested, ...scale } = applyRequestedReplicas(
@@ -192,7 +202,7 @@ function replaceSpec(
     ? withTaskFieldsFrom(service.spec, requested)
     : tolerateInvalidSpec(() => keepEquivalentContainerSettings(service.spec, requested), requested);
   const specVersion = keepsTasks ? service.specVersion : getNextSpecVersion(draft, service);
-  // A new update cancels any running update, unless it replaces no tasks (see `joinUnfinishedUpdate`).
+  // A new update cancels any running update, but may keep its rollback target (see `joinUnfinishedUpdate`).
   const kept = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
   // If the update does not replace any task (for example, if it only scales the service), keep reporting the automatic
   // rollback. The failed release has not been deployed again.

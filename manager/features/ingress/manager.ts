@@ -8,11 +8,16 @@ import { checkRouteHosts, listOutageWarnings } from "./api/host-check.ts";
 import { ProxyPart } from "./assign/proxy-part.ts";
 import { checkRoutes } from "./control/check-routes.ts";
 import { commands } from "./control/commands.ts";
+import { createPlaceholderController } from "./io/placeholder-controller.ts";
 import { createPublicDnsController } from "./public-dns/io/controller.ts";
 
 export const managerFeature: ManagerFeature = {
   commands,
-  createControllers: (port) => [createCertificateController(port), createPublicDnsController(port)],
+  createControllers: (port) => [
+    createCertificateController(port),
+    createPublicDnsController(port),
+    createPlaceholderController(port),
+  ],
   assignments: { createProxy: (view, guard) => new ProxyPart(view, guard) },
   checkService: checkRoutes,
   checkCluster: checkRouteHosts,

@@ -82,6 +82,7 @@ test.each(["update shop_web skein.http.host=www.shop.test", "rm shop_web"])(
     expect(getAssigned()).not.toHaveProperty("routes.0.maintenance");
     scenario.run(line);
     expect(getAssigned()).toHaveProperty("routes.0.maintenance");
+    if (line.startsWith("rm")) scenario.run("rm shop_web-skein-reserved");
     await deployPreview(route("pr1-preview.shop.test", "allow=inherit"));
     expect(getAssigned()).toHaveProperty("routes.0.hosts");
     expect(getAssigned()).not.toHaveProperty("routes.0.maintenance");

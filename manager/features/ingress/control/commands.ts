@@ -11,12 +11,15 @@ import type { Context } from "../../../control/context.ts";
 import type { Draft } from "../../../store/draft.ts";
 import { readIngressUpdate } from "../api/settings-routes.ts";
 import { saveManagedName, savePublicAddresses } from "./dns-names.ts";
+import { expirePlaceholders } from "./placeholder-expiry.ts";
 import { describeIngressUpdate, updateIngress } from "./settings.ts";
 
 type IngressCommand =
   | { readonly kind: "updateIngress"; readonly update: IngressUpdate }
   /** Sent by the leader to store the ingress keys. Existing keys are never overwritten. */
   | { readonly kind: "createIngressKeys"; readonly keys: Pick<Ingress, "acmeAccount" | "internalCa"> }
+  /** Only the leader sends this command. */
+  | { readonly kind: "expirePlaceholders" }
   /** The leader sends these two commands for health-driven DNS. */
   | { readonly kind: "savePublicAddresses"; readonly statuses: readonly AddressStatus[] }
   | { readonly kind: "saveManagedName"; readonly state: ManagedName }
@@ -54,6 +57,11 @@ export const commands: CommandTable<IngressCommand> = {
     apply: (draft, { update }, context) => updateIngress(draft, update, context),
   },
   createIngressKeys: { access: "admin", audit: "none", apply: createIngressKeys },
+  expirePlaceholders: {
+    access: "admin",
+    audit: "none",
+    apply: (draft, _, context) => expirePlaceholders(draft, context),
+  },
   saveCertificates: { access: "admin", audit: "none", apply: saveCertificates },
   savePublicAddresses: {
     access: "admin",
