@@ -10,11 +10,12 @@ import type { ContainerStatus } from "./container.ts";
  * same check earlier, so that a start takes as long as the application needs.
  */
 
-/** The worker's last run of a starting container's health check. */
+/** The worker's last run of a container's health check. */
 export interface HealthProbe {
   readonly at: MonotonicTime;
   readonly hasPassed: boolean;
-  readonly firstPassedAt?: MonotonicTime | undefined;
+  /** Whether the task was already running. */
+  readonly isRecheck: boolean;
 }
 
 const probeDelayMs = { first: 250, max: 5_000 } as const;
@@ -28,26 +29,37 @@ export function getProbeTime(startedAt: MonotonicTime, last: HealthProbe | undef
 const recheckMs = 2_000;
 
 interface ProbedTask {
-  readonly healthProbe?: HealthProbe;
+  readonly item?: Pick<TaskItem, "monitorMs"> | undefined;
   readonly container?: Pick<ContainerStatus, "health"> | undefined;
+  readonly healthProbe?: HealthProbe;
+  readonly runningAt?: MonotonicTime;
 }
 
 /**
- * One early pass proves little, so a running task is checked again during the default monitor period, then less and less
- * often until the engine's own check has passed, and for as long as it fails. The engine would report the failure only
- * after all retries.
+ * One early pass proves little, so a running task is checked again during its monitor period, then less and less often
+ * until the engine's own check has passed, and for as long as it fails. The engine would report the failure only after
+ * all retries.
  */
-export function getRecheckTime({ healthProbe, container }: ProbedTask): MonotonicTime {
-  if (healthProbe?.firstPassedAt === undefined) return never;
-  const { at, hasPassed, firstPassedAt } = healthProbe;
-  if (!hasPassed || at + recheckMs <= firstPassedAt + times.updateMonitorMs) return at + recheckMs;
-  return container?.health === "starting" ? at + Math.max(recheckMs, (at - firstPassedAt) / 2) : never;
+export function getRecheckTime(task: ProbedTask): MonotonicTime {
+  const { item, container, healthProbe, runningAt } = task;
+  if (runningAt === undefined || container === undefined || container.health === "none") return never;
+  const lastAt = Math.max(runningAt, healthProbe?.at ?? runningAt);
+  if (getRecheckFailure(task) !== undefined) return lastAt + recheckMs;
+  const monitorMs = item?.monitorMs ?? times.updateMonitorMs;
+  const at = lastAt + Math.max(recheckMs, Math.min(lastAt - runningAt, monitorMs / 10));
+  if (at <= runningAt + monitorMs) return at;
+  return container.health === "starting" ? lastAt + Math.max(recheckMs, (lastAt - runningAt) / 2) : never;
 }
 
 /** A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. */
 export function getRecheckFailure({ healthProbe }: ProbedTask): CheckResult | undefined {
-  if (healthProbe?.firstPassedAt === undefined || healthProbe.hasPassed) return undefined;
-  return healthRecheckFailure;
+  return healthProbe?.isRecheck === true && !healthProbe.hasPassed ? healthRecheckFailure : undefined;
+}
+
+/** Returns the time at which the worker may confirm that a running task has passed the monitor period of its update. */
+export function getMonitorEnd(task: ProbedTask): MonotonicTime {
+  if (task.runningAt === undefined || getRecheckFailure(task) !== undefined) return never;
+  return task.runningAt + (task.item?.monitorMs ?? 0);
 }
 
 /**

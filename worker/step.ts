@@ -1,5 +1,6 @@
 import { assertPresent } from "../base/assert.ts";
 import { type MonotonicTime, never } from "../base/clock.ts";
+import { omit } from "../base/collections.ts";
 import { isAnonymousVolumeName } from "../model/cluster/volume.ts";
 import { getStopGraceMs } from "../model/service/data-priority.ts";
 import { isMember } from "../model/service/members.ts";
@@ -16,7 +17,14 @@ import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import { awaitsFirstProbe, getCheckResults } from "./checks.ts";
 import type { ContainerStatus } from "./container.ts";
 import { getFullDiskDelay, withoutBlocker } from "./full-disk-restart.ts";
-import { getProbePorts, getProbeTime, getRecheckFailure, getRecheckTime, type HealthProbe } from "./health-probe.ts";
+import {
+  getMonitorEnd,
+  getProbePorts,
+  getProbeTime,
+  getRecheckFailure,
+  getRecheckTime,
+  type HealthProbe,
+} from "./health-probe.ts";
 import { decideResume, hasJustResumed, interruptedError } from "./interruption.ts";
 import { decideRestart, type LocalReport, leaderlessGraceMs } from "./local-restart.ts";
 import { listKeptVolumes, listUntrackedData } from "./replica-data.ts";
@@ -63,6 +71,8 @@ export interface TaskContext {
   /** True if the task has terminated, and its secret files still have their content. */
   readonly hasSecretFiles?: boolean;
   readonly healthProbe?: HealthProbe;
+  /** The start of the monitor period and of the rechecks. Absent for a task that was already running when skeind started. */
+  readonly runningAt?: MonotonicTime;
   /** True if the node has a leader, and has received the assignments of the current session. */
   readonly hasLeader?: boolean;
   /** Set while a disk is full. `isOnlyNode` is true if the cluster has no other node. */
@@ -356,8 +366,14 @@ function stepRunning(context: TaskContext, item: TaskItem, now: MonotonicTime): 
     return reportStatus(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) });
   const recheckAt = getRecheckTime(context);
   if (now >= recheckAt) return { do: "probe", ports: undefined };
+  // No check is in progress at this point, so a check that hangs delays the confirmation.
+  const confirmAt = context.report?.isMonitored === true ? getMonitorEnd(context) : never;
+  if (now >= confirmAt) {
+    const report = buildReport(context, { state: "running", message: "started", ...(closedPorts && { closedPorts }) });
+    return { do: "report", report: omit(report, ["isMonitored"]) };
+  }
   const next = awaitNextCheck(item, routes, now);
-  return next.do === "wait" ? { ...next, until: Math.min(next.until, recheckAt) } : next;
+  return next.do === "wait" ? { ...next, until: Math.min(next.until, recheckAt, confirmAt) } : next;
 }
 
 function getReportedChecks(context: TaskContext): CheckResults | undefined {
@@ -541,10 +557,12 @@ function buildReport(context: TaskContext, update: StatusUpdate): NewReport {
   const containerId = container?.id ?? report?.containerId;
   const checks = update.state === "running" ? getReportedChecks(context) : undefined;
   const keptVolumes = listKeptVolumes(context);
+  const isMonitored = report?.state === "running" ? report.isMonitored === true : (item?.monitorMs ?? 0) > 0;
   return {
     taskId: assertPresent(item, "the assignment of a reported task").id,
     ...update,
     ...(checks && { checks }),
+    ...(update.state === "running" && isMonitored && { isMonitored }),
     ...(report?.imageWarning !== undefined && { imageWarning: report.imageWarning }),
     ...(report?.restartedAt !== undefined && { restartedAt: report.restartedAt }),
     ...(report?.isInterrupted && report.state === "starting" && update.state === "starting" && { isInterrupted: true }),

@@ -8,6 +8,7 @@ import { awaitsEncryption } from "../../model/network/encryption.ts";
 import { getPathMtu, isDownOrLocked, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import { getServingService, isHeld } from "../../model/release/hold.ts";
+import { getCurrentMonitorMs } from "../../model/service/monitor-period.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "../../model/shared/id.ts";
@@ -164,7 +165,9 @@ export class AssignmentChanges {
     // Host-mode ports are node-specific assignments, so a change of the publish options affects every node that runs
     // one of the tasks.
     const hasSamePublishOptions = JSON.stringify(getPublishOptions(row)) === JSON.stringify(getPublishOptions(before));
-    if (row === undefined || (getAuthFingerprint(row) === getAuthFingerprint(before) && hasSamePublishOptions)) return;
+    if (row === undefined) return;
+    const hasSameMonitor = before === undefined || getCurrentMonitorMs(row) === getCurrentMonitorMs(before);
+    if (getAuthFingerprint(row) === getAuthFingerprint(before) && hasSamePublishOptions && hasSameMonitor) return;
     for (const { nodeId } of this.#view.tasksOfService(row.id)) if (nodeId !== undefined) this.own.add(nodeId);
   }
 

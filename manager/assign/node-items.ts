@@ -7,8 +7,10 @@ import { getConditions } from "../../model/node/condition.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import { getTaskRegistryAuth } from "../../model/release/hold.ts";
+import { getCurrentMonitorMs } from "../../model/service/monitor-period.ts";
 import { getAuthForImage } from "../../model/service/registry-auth.ts";
 import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
+import type { Service } from "../../model/service/service.ts";
 import { getPreviewId } from "../../model/stack/preview.ts";
 import {
   type AssignmentItem,
@@ -20,6 +22,7 @@ import {
   type TaskItem,
 } from "../../model/task/assignment.ts";
 import { getHostPortState } from "../../model/task/backends.ts";
+import { isUpdateStep } from "../../model/task/origin.ts";
 import { isCommand } from "../../model/task/role.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
@@ -98,7 +101,7 @@ export function buildNodeItems(
       const item = features.reduce(
         (built, { extendTask }) =>
           (extendTask && guard.make(task, () => extendTask(view, service, task, built))) ?? built,
-        buildItem(task, service),
+        withMonitorPeriod(buildItem(task, service), service, task),
       );
       const ports = guard.make(task, () => withHttpRoutePorts(item.ports, service, task)) ?? item.ports;
       if (service === undefined || ports === item.ports) return item;
@@ -110,6 +113,10 @@ export function buildNodeItems(
     ...features.flatMap(({ buildItems }) => buildItems?.(view, node, tasksToRun) ?? []),
     ...jobs.map(({ item }) => item),
   ];
+}
+
+function withMonitorPeriod(item: TaskItem, service: Service | undefined, task: Task): TaskItem {
+  return service === undefined || !isUpdateStep(task) ? item : { ...item, monitorMs: getCurrentMonitorMs(service) };
 }
 
 /**

@@ -224,6 +224,7 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
     ...(exitCode === undefined ? {} : { exitCode }),
     ...(boundPorts.length === 0 ? {} : { hostPorts: boundPorts }),
     ...(state === "running" || isUnreportedReleaseRun(task, report) ? { runningAt: now } : {}),
+    ...(state === "running" && report.isMonitored === true && { isMonitored: true }),
   };
 }
 
@@ -237,7 +238,14 @@ function isUnreportedReleaseRun({ role, status }: Task, { state }: TaskReport): 
 }
 
 function withReportedDetails(status: TaskStatus, report: TaskReport, now: Instant): TaskStatus {
-  return withChecks(withClosedPorts(withPullStatus(withReportedNames(status, report), report), report), report, now);
+  const named = withReportedNames(endMonitoring(status, report), report);
+  return withChecks(withClosedPorts(withPullStatus(named, report), report), report, now);
+}
+
+/** Returns the same status object if nothing changed. */
+function endMonitoring(status: TaskStatus, { state, isMonitored }: TaskReport): TaskStatus {
+  const isConfirmed = status.isMonitored === true && state === "running" && isMonitored !== true;
+  return isConfirmed ? omit(status, ["isMonitored"]) : status;
 }
 
 /** Returns the same status object if nothing changed. */

@@ -61,7 +61,8 @@ describe.each([
     ["onfail=rollback monitor=5000", "rollback_completed"],
     ["onfail=pause", "paused"],
     ["onfail=continue", "completed"],
-    ["onfail=rollback monitor=6000", "completed"],
+    ["onfail=rollback monitor=6000", "rollback_completed"],
+    ["onfail=rollback monitor=4000", "completed"],
   ])("handles a crash loop after the update has completed: %s", (spec, expected) => {
     const { play, crash, getState } = startUpdate(spec);
     crash("1b", 20_000);

@@ -39,6 +39,8 @@ const uncheckedFields: ReadonlySet<string> = new Set([
   ...["labels", "serviceLabels", "driverOptions", "spec"],
   // These new fields only relax a check that the previous version lacks.
   ...["ignoredPaths", "isRemote", "composeProject"],
+  // The leader measures this period too, so an update works without the node's confirmation.
+  "monitorMs",
 ]);
 
 export function getSkeinVersion(description: NodeDescription | undefined): string | undefined {

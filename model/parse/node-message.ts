@@ -272,6 +272,7 @@ const report: Field<TaskReport> = objectSchema<TaskReport>(
     ),
     isStarted: flag,
     isInterrupted: flag,
+    isMonitored: flag,
     closedPorts: objectSchema<ClosedPorts>(
       { ports: list(count, 64), listeners: list(freeText, maxReportedListeners), isOverdue: flag, wasOpen: flag },
       { defaults: { ports: [], listeners: [] } },

@@ -11,7 +11,7 @@ import { getMonitorMs } from "./monitor-period.ts";
 import type { Service } from "./service.ts";
 import type { UpdateConfig } from "./spec.ts";
 
-/* Detects a new version that survives the default monitor period, and then keeps crashing. */
+/* Detects a new version that survives the monitor period, and then keeps crashing. */
 
 /** Covers two crashes and their restart delays. A later crash is less likely to be the fault of the update. */
 const crashWatchMs = 120_000;
@@ -38,9 +38,9 @@ function wouldRemountVolume(service: Service): boolean {
   return getNodeVolumeSources(previousSpec.TaskTemplate).some((source) => !mounted.includes(source));
 }
 
-/** The docker CLI sends the default period with every `--update-*` flag, so that value also counts as not set. */
+/** A period below the default asks for less monitoring. A longer period must never detect less than the default. */
 function watchesCrashes(config: UpdateConfig = {}): boolean {
-  return getMonitorMs(config) === times.updateMonitorMs && config.FailureAction !== "continue";
+  return getMonitorMs(config) >= times.updateMonitorMs && config.FailureAction !== "continue";
 }
 
 /** Whether the task fails an update under watch. An unhealthy task has already failed several checks in a row. */
@@ -66,6 +66,14 @@ export function getStableAt(task: Task, slotTasks: readonly Task[], config: Upda
   const loopMs = previous !== undefined && isRepeatedCrash(previous, slotTasks) ? 2 * getUptimeMs(previous) : 0;
   const { runningAt, timestamp } = task.status;
   return (runningAt ?? timestamp) + Math.max(getMonitorMs(config), Math.min(loopMs, crashWatchMs));
+}
+
+/**
+ * Like `getStableAt`, but `never` until the task's node confirms it. The time alone proves nothing while the node
+ * cannot report, or while a health check hangs.
+ */
+export function getProvenAt(task: Task, slotTasks: readonly Task[], config: UpdateConfig | undefined): Instant {
+  return task.status.isMonitored === true ? never : getStableAt(task, slotTasks, config);
 }
 
 /** Returns the task that this task has restarted, if it had the same spec and is still in the task history. */

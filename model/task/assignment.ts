@@ -97,6 +97,8 @@ export interface TaskItem {
   readonly ports: readonly PortConfig[];
   /** The ports of HTTP routes that the task can start without, because the routes belong to a newer spec. */
   readonly optionalPorts?: readonly number[];
+  /** The monitor period, if an update has created the task. See `TaskStatus.isMonitored`. */
+  readonly monitorMs?: number;
   /** See `getTaskChecks`. Absent if the task has no checks. */
   readonly checks?: Checks;
   /** The generic resources assigned to the task. They are exposed to the container as environment variables. */
@@ -365,6 +367,8 @@ export interface TaskReport {
   readonly checks?: CheckResults;
   /** See `TaskStatus.isInterrupted`. The state is `starting`, even if the task was running before, or `failed`. */
   readonly isInterrupted?: boolean;
+  /** See `TaskStatus.isMonitored`. A report of a running task without this field is the confirmation. */
+  readonly isMonitored?: boolean;
   /** Set for standalone containers only. */
   readonly isStopped?: boolean;
 }

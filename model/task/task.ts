@@ -182,6 +182,11 @@ export interface TaskStatus {
    * in the meantime. A `failed` task with this field could not be resumed.
    */
   readonly isInterrupted?: boolean;
+  /**
+   * Set on the new task of an update until its node confirms that the task has passed the monitor period. A terminated
+   * task with this field has not passed it.
+   */
+  readonly isMonitored?: boolean;
   /** The time when the task was first seen running. Update monitoring and restart windows start at this time. */
   readonly runningAt?: Instant;
 }

@@ -3,15 +3,16 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { switchLabel } from "../../../model/labels/takeover.ts";
 import { isHeld, isReplica } from "../../../model/release/hold.ts";
-import { getStableAt } from "../../../model/service/crash-loop.ts";
+import { getProvenAt, getStableAt } from "../../../model/service/crash-loop.ts";
+import { mountsData } from "../../../model/service/mount-kind.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
-import { isLive, type Task } from "../../../model/task/task.ts";
+import { isAvailable, isLive, type Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { keepServingSpec, type UpdateOptions } from "./held-update.ts";
 
 /*
- * Changes that replace no tasks, such as scaling or a new label, during an unfinished rolling update or rollback. Clients
+ * Changes during an unfinished rolling update or rollback, mainly those that replace no tasks, such as scaling. Clients
  * ignore a status that started before their request, so a status that they must report gets a new start time.
  */
 
@@ -26,10 +27,11 @@ export function joinUnfinishedUpdate(
   { now, isRetry }: UpdateOptions,
 ): ConfiguredService {
   const { specVersion, previousSpec, spec, updateStatus } = before;
-  if (updateStatus === undefined || next.specVersion !== specVersion || isHeld(before) || isHeld(next)) return next;
+  if (updateStatus === undefined || isHeld(before)) return next;
   // The temporary specs of `skein takeover` must not remain as the rollback target.
   const isTakeover = [previousSpec, spec].some((item) => item?.Labels?.[switchLabel] !== undefined);
-  if (isTakeover || isStopped(next.spec)) return next;
+  if (isTakeover || isStopped(next.spec) || isHeld(next)) return next;
+  if (next.specVersion !== specVersion) return isUnproven(draft, before, now) ? keepServingSpec(before, next) : next;
   const hasSamePorts = isSame(listRoutePorts(before), listRoutePorts(next));
   const joined = isReplacingTasks(before) || previousSpec === undefined ? keepServingSpec(before, next) : next;
   // The client of the failed update is still waiting for the result of the rollback.
@@ -43,6 +45,18 @@ export function joinUnfinishedUpdate(
   if (!requestsRetry && isPausedMidway(draft, before) && !isSafeToResume(draft, next, now))
     return { ...joined, updateStatus: { ...updateStatus, startedAt: now } };
   return isReplacingTasks(before) ? { ...joined, ...getResumedStatus(draft, before, now) } : next;
+}
+
+/** Whether tasks of the previous spec still run, and no new task of the update has passed the monitor period. */
+function isUnproven(draft: Draft, service: ConfiguredService, now: Instant): boolean {
+  if (service.updateStatus?.state !== "updating" || !isReplacingTasks(service)) return false;
+  const hasOldTask = [...draft.tasksOfService(service.id)].some(
+    (task) => isReplica(task) && isAvailable(task) && task.specVersion === service.previousSpecVersion,
+  );
+  // A task with data may have converted it, which a rollback checks only against the latest two specs.
+  const mayBeNeeded = (task: Task): boolean =>
+    mountsData(task.spec) || getProvenAt(task, [], service.spec.UpdateConfig) <= now;
+  return hasOldTask && !listNewTasks(draft, service).some(mayBeNeeded);
 }
 
 /** A change of a route's port can also pause, but replaces no tasks. */

@@ -1,6 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
-import { getStableAt } from "../../../model/service/crash-loop.ts";
+import { getProvenAt } from "../../../model/service/crash-loop.ts";
 import { mountsData } from "../../../model/service/mount-kind.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { failsHealthRecheck } from "../../../model/task/checks.ts";
@@ -36,7 +36,7 @@ export function findKeptReplica(
   if (slot === undefined || !slots.some((other) => other !== slot && canTestSpec(other, input))) return undefined;
   // A task that a placement change has left alone already runs the same container.
   const getPassedAt = (task: Task, tasks: readonly Task[]): Instant =>
-    task.specVersion !== service.specVersion && isAvailable(task) ? 0 : getStableAt(task, tasks, config);
+    task.specVersion !== service.specVersion && isAvailable(task) ? 0 : getProvenAt(task, tasks, config);
   const until = getMinimum(
     slots.flatMap(({ wanted, tasks }) =>
       wanted.filter((task) => !isOutdated(task, service, view)).map((task) => getPassedAt(task, tasks)),
@@ -51,11 +51,13 @@ export function findKeptReplica(
  */
 export function getOverlapEnd({ service, slots, view }: Input, config: UpdateConfig = {}): Instant {
   const [slot] = slots;
-  if (slot === undefined || slots.length > 1 || slot.wanted.length !== 2 || !slot.wanted.every(isAvailable)) return 0;
+  if (slot === undefined || slots.length > 1) return 0;
+  const reachable = slot.wanted.filter(({ away }) => away === undefined);
+  if (reachable.length !== 2 || !reachable.every(isAvailable)) return 0;
   if (service.updateStatus?.state.startsWith("rollback") === true || replacesAllRegardless(config)) return 0;
-  const [next, ...others] = slot.wanted.filter((task) => !isOutdated(task, service, view));
+  const [next, ...others] = reachable.filter((task) => !isOutdated(task, service, view));
   if (next === undefined || others.length > 0 || mountsData(next.spec)) return 0;
-  return failsHealthRecheck(next) ? never : getStableAt(next, slot.tasks, config);
+  return failsHealthRecheck(next) ? never : getProvenAt(next, slot.tasks, config);
 }
 
 /** Whether the user has requested to replace all tasks at once, or however many of them fail. */

@@ -61,7 +61,9 @@ export function repairSlot(
   const newest = lost.at(-1);
   const retry = newest && retryOnOtherNode(slot, newest, context);
   if (retry !== undefined) return { actions: [retry, ...actions], wakeAt };
-  const hasLiveTask = lost.length < slot.wanted.length;
+  // The old task of a start-first update cannot stand in for a new task on a down node, or the update would never end.
+  const isLostStep = newest?.loss === "away" && isUpdating(service) && isUpToDate(newest.task);
+  const hasLiveTask = evaluations.some(({ task, loss }) => loss === undefined && (!isLostStep || isUpToDate(task)));
   // If a node returns and its global task no longer exists, do not restart the task here. `reconcileGlobal` treats the
   // slot as vacant and creates a new task.
   const isVacant = slot.nodeId !== undefined && newest?.loss === "gone";
@@ -73,7 +75,11 @@ export function repairSlot(
     return { actions: remaining, wakeAt: Math.min(wakeAt, retryAt) };
   }
   const start = buildReplacement(slot, newest.task, newest.loss ?? "ended", context);
-  return { actions: [markAsUpdateStep(start, newest.task, service), ...actions], wakeAt };
+  const isOverlapping = lost.length < evaluations.length;
+  const step = isOverlapping
+    ? { ...start, origin: toUpdateOrigin(start) }
+    : markAsUpdateStep(start, newest.task, service);
+  return { actions: [step, ...actions], wakeAt };
 }
 
 /**

@@ -5,7 +5,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { insistsOnStartFirst } from "../../../model/labels/update-order.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
-import { getStableAt } from "../../../model/service/crash-loop.ts";
+import { getProvenAt } from "../../../model/service/crash-loop.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
@@ -219,7 +219,8 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   const live = slot.wanted.filter(isLive);
   const old = live.filter((task) => isOutdated(task, service, view));
   const upToDateTasks = live.filter((task) => !old.includes(task));
-  const survivor = upToDateTasks.find(isUp) ?? upToDateTasks.find(hasRunningState) ?? upToDateTasks[0];
+  const survivor =
+    [isAvailable, isUp, hasRunningState].flatMap((is) => upToDateTasks.filter(is))[0] ?? upToDateTasks[0];
   if (survivor === undefined) return setDesiredStates(findSupersededSuccessors(old), "shutdown");
   const config = getUpdateConfig({ service, view }, service.updateStatus);
   const isInTheWay = (task: Task): boolean =>
@@ -249,8 +250,9 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   );
 }
 
-/** A new task that fails its `ready` check replaces only a task that is no better. */
+/** A new task that fails its `ready` check, or whose node is down, replaces only a task that is no better. */
 function canTakeOver(next: Task, old: Task): boolean {
+  if (next.away !== undefined && isAvailable(old)) return false;
   return isUp(next) || (hasRunningState(next) && !isUp(old));
 }
 
@@ -288,7 +290,9 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
   const successor = buildSuccessor(slot);
   const live = slot.wanted.filter(isLive);
   const activeTasks = getActiveTasks(slot);
-  const keep = activeTasks.findLast(isUp) ?? activeTasks.findLast(hasRunningState) ?? activeTasks.at(-1);
+  // The new task of an update that this update has superseded may still turn out to be broken.
+  const isProven = (task: Task): boolean => getProvenAt(task, slot.tasks, config) <= now;
+  const keep = [hasRunningState, isUp, isProven].flatMap((is) => activeTasks.filter(is)).at(-1) ?? activeTasks.at(-1);
   if (keep === undefined) return { actions: [{ ...successor, desired: "running" }], wakeAt: never };
   const isStartFirst = config.Order === "start-first";
   if (!isStartFirst && keep.status.state !== "running") {
@@ -409,10 +413,10 @@ function findFailure(
 
 function failedWithinMonitorPeriod(task: Task, config: UpdateConfig): boolean {
   if (!exitedOnItsOwn(task) || task.status.isInterrupted === true) return false;
-  const { runningAt, timestamp, error } = task.status;
+  const { runningAt, timestamp, error, isMonitored } = task.status;
   // The engine needs several intervals to declare a task unhealthy, and the update waits while the check fails.
   if (isUnhealthyError(error)) return true;
-  return runningAt === undefined || timestamp - runningAt <= getMonitorMs(config);
+  return runningAt === undefined || isMonitored === true || timestamp - runningAt <= getMonitorMs(config);
 }
 
 function handleFailure(
@@ -463,7 +467,7 @@ function completeUpdate(
     ...slots.flatMap(({ wanted, tasks }) =>
       wanted
         .filter((task) => isAvailable(task) && isUpdateTask(task, service, status))
-        .map((task) => getStableAt(task, tasks, config)),
+        .map((task) => getProvenAt(task, tasks, config)),
     ),
   ]);
   if (dueAt > now) return { actions: [], wakeAt: dueAt };

@@ -2,7 +2,7 @@ import { type Instant, nanosPerMs } from "../../../base/clock.ts";
 import { getMaximum, getMinimum } from "../../../base/collections.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import { type ConfiguredService, isJob } from "../../../model/service/service.ts";
-import type { Task } from "../../../model/task/task.ts";
+import { isAvailable, type Task } from "../../../model/task/task.ts";
 import { getOwnUpdateConfig } from "../reconcile/update-config.ts";
 import type { Replica } from "./replicas.ts";
 
@@ -27,6 +27,9 @@ export function describeWait(
   if (sinceLastMs < quietMs) return undefined;
   const config = getOwnUpdateConfig(service);
   const [monitorMs, delayMs] = [getMonitorMs(config), (config?.Delay ?? 0) / nanosPerMs];
+  const unconfirmed = replicas.find(({ newest }) => newest.status.isMonitored === true && isAvailable(newest));
+  if (unconfirmed !== undefined && unconfirmed.status.Error === undefined && sinceLastMs >= monitorMs + quietMs)
+    return `the node of ${unconfirmed.status.Name} to confirm that the task is still running and healthy`;
   if (replicas.length >= desired)
     return sinceLastMs < monitorMs ? `the new tasks to keep running for ${monitorMs / 1_000}s` : undefined;
   if (sinceLastMs < delayMs) return `the update delay of ${service.spec.Name} (${delayMs / 1_000}s)`;

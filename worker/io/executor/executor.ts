@@ -214,6 +214,9 @@ export class Executor {
   recordReport(report: LocalReport): void {
     const record = this.record(report.taskId);
     const now = this.#options.clock.monotonic();
+    // A task that was running before this process started is watched again only if its update still waits for it.
+    const isWatched = record.context.report?.state === "starting" || report.isMonitored === true;
+    if (report.state === "running" && isWatched) record.update({ runningAt: record.context.runningAt ?? now });
     record.update({ report, reportedAt: now });
     if (report.awaitsResume === true) record.markRestarted();
     if (report.isStarted === true || report.state === "running")
@@ -346,9 +349,8 @@ export class Executor {
     const hasPassed =
       (ports === undefined || isContainerListening(ports, { directory, openPorts })) &&
       (await engine.passesHealthCheck(record.requireContainer(), signal).catch(() => false));
-    const at = clock.monotonic();
-    const firstPassedAt = record.context.healthProbe?.firstPassedAt ?? (hasPassed ? at : undefined);
-    record.update({ healthProbe: { at, hasPassed, firstPassedAt } });
+    const isRecheck = record.context.runningAt !== undefined;
+    record.update({ healthProbe: { at: clock.monotonic(), hasPassed, isRecheck } });
   }
 
   #inspectSignal(record: TaskRecord, stop: StopProgress): void {

@@ -7,14 +7,14 @@ import { until, WorkerHarness } from "../test/harness.ts";
 
 const name = "web.1.t1";
 
-async function start(ports: TaskItem["ports"]) {
+async function start(ports: TaskItem["ports"], fields: Partial<TaskItem> = {}) {
   const engine = new MemoryEngine();
   engine.images.add("busybox:latest");
   const harness = await WorkerHarness.open(engine, noopDataPlane);
   onTestFinished(() => harness.close());
   const openPorts = vi.fn(() => [{ address: "127.0.0.1", port: 5432 }]);
   harness.openPorts = openPorts;
-  harness.leader.assign({ ...taskWith("t1", { Healthcheck: { Test: ["CMD", "true"] } }), ports });
+  harness.leader.assign({ ...taskWith("t1", { Healthcheck: { Test: ["CMD", "true"] } }), ports, ...fields });
   await harness.start();
   return {
     engine,
@@ -55,4 +55,18 @@ test("reports a task as unready from a failed check after an early pass until it
   await harness.untilState("t1", "failed");
   const running = harness.leader.reports.filter(({ state }) => state === "running");
   expect(running.at(-1)?.checks?.ready?.isPassing).toBe(false);
+});
+
+test("confirms the monitor period of an update only after a slow recheck has passed", async () => {
+  const { engine, harness } = await start([], { monitorMs: 2_000 });
+  engine.isHealthCheckPassing = true;
+  await harness.untilState("t1", "running");
+  const result = Promise.withResolvers<boolean>();
+  const check = vi.spyOn(engine, "passesHealthCheck").mockReturnValueOnce(result.promise);
+  await until("the recheck", () => check.mock.calls.length > 0);
+  result.resolve(false);
+  await until("the failure", () => harness.leader.lastOf("t1")?.checks !== undefined);
+  expect(harness.leader.reports.filter(({ state, isMonitored }) => state === "running" && !isMonitored)).toEqual([]);
+  await until("the confirmation", () => harness.leader.lastOf("t1")?.isMonitored === undefined);
+  expect(harness.leader.lastOf("t1")?.checks).toBeUndefined();
 });

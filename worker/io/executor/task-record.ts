@@ -107,6 +107,7 @@ export class TaskRecord {
       "portCheck",
       "wasInterrupted",
       "healthProbe",
+      "runningAt",
     ]);
     this.restartRefusal = undefined;
   }

@@ -1,0 +1,82 @@
+import { describe, expect, test } from "vitest";
+import { assertPresent } from "../../base/assert.ts";
+import type { TaskReport } from "../../model/task/assignment.ts";
+import { selectBackends } from "../../model/task/backends.ts";
+import { isLive, type Task } from "../../model/task/task.ts";
+import { ScenarioRunner } from "./scenario/runner.ts";
+
+describe.each([
+  ["full", {}],
+  ["incremental", { fullReconcileMaxTasks: 0 }],
+])("with %s reconciliation", (_, options) => {
+  /** Starts an update whose first new task runs, and has not been confirmed by its node. */
+  function startUpdate(spec: string, change = "") {
+    const script = new ScenarioRunner(options);
+    const play = (...lines: readonly string[]): void => {
+      for (const line of lines) script.run(line.trim());
+    };
+    const getService = () => assertPresent(script.world.state.serviceByName("web"), "the service");
+    const listTasks = (): readonly Task[] => [...script.world.state.tasks()];
+    const getImage = (task: Task): string => task.spec.ContainerSpec.Image;
+    const report = (image: string, fields: Partial<TaskReport>): void => {
+      const { id: taskId, nodeId } = listTasks().find((task) => isLive(task) && getImage(task) === image);
+      const reports = [{ taskId, state: "running", timestamp: 0, message: "", ...fields }];
+      script.world.observe({ kind: "reports", nodeId, reports });
+    };
+    play("nodes w1 w2", `create web image=web:1 parallel=1 onfail=rollback order=start-first ${spec}`, "work");
+    play("wait 10000", `update web image=web:2 ${change}`);
+    report("web:2", { isMonitored: true });
+    return {
+      play,
+      report,
+      getState: () => getService().updateStatus?.state,
+      listLive: () => listTasks().filter(isLive).map(getImage).sort(),
+      listBackends: () => selectBackends(getService(), listTasks()).map(getImage),
+    };
+  }
+
+  test.each([1, 2])("keeps an old task of %i until the node confirms the monitor period", (replicas) => {
+    const { play, report, getState, listLive } = startUpdate(`replicas=${replicas}`);
+    play("wait 8000", "leader", "wait 1000");
+    expect([getState(), listLive()]).toEqual(["updating", ["web:1", "web:2"]]);
+    report("web:2", {});
+    play("work", "wait 5000");
+    expect([getState(), listLive().includes("web:1")]).toEqual(["completed", false]);
+  });
+
+  test("rolls back a crash that the leader learns of after the monitor period", () => {
+    const { play, report, getState, listBackends } = startUpdate("");
+    play("wait 8000");
+    report("web:2", { state: "failed", exitCode: 1 });
+    expect([getState(), listBackends()]).toEqual(["rollback_completed", ["web:1"]]);
+  });
+
+  test("returns to the proven version if a second update during the monitor period fails", () => {
+    const { play, report, getState, listLive, listBackends } = startUpdate("");
+    play("wait 2000", "update web image=web:3");
+    expect([listLive(), listBackends()]).toEqual([["web:1", "web:3"], ["web:1"]]);
+    report("web:3", { state: "failed", exitCode: 1 });
+    expect([getState(), listLive()]).toEqual(["rollback_completed", ["web:1"]]);
+  });
+
+  test("gives the traffic back to the old task if the node of the new task goes down", () => {
+    const { play, listBackends } = startUpdate(
+      "constraint=node.hostname==w1",
+      "constraint=none constraint=node.hostname==w2",
+    );
+    expect(listBackends()).toEqual(["web:2"]);
+    play("kill w2", "wait 60000");
+    expect(listBackends()).toEqual(["web:1"]);
+  });
+
+  test("continues the update on another node if the node of the new task stays down", () => {
+    const { play, getState, listBackends } = startUpdate(
+      "constraint=node.role==manager",
+      "constraint=none constraint=node.role==worker",
+    );
+    play("kill w1", "wait 60000");
+    expect([getState(), listBackends()]).toEqual(["updating", ["web:1"]]);
+    play("work", "wait 5000", "work");
+    expect([getState(), listBackends()]).toEqual(["completed", ["web:2"]]);
+  });
+});
