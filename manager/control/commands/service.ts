@@ -58,7 +58,9 @@ export const serviceCommands = {
     },
     *apply(draft, command, context) {
       shareImage(draft, command, context);
+      const before = draft.service(command.id);
       const result = updateService(draft, command, context);
+      if (!command.rollback) removeReplacedPlaceholders(draft, command.spec, context, before);
       recordComposeOrigin(draft, command.id, command.composeFile);
       recordSharedNames(draft, command, context.now);
       const losses = command.rollback ? [] : yield* gateService(draft, command.id, command, context);

@@ -106,6 +106,12 @@ test("asks before `docker stack deploy --prune` renames a protected host's servi
   expect(isClosed()).toBe(false);
 });
 
+test("removes the placeholder when an update restores the protected route", async () => {
+  await removeAdmin({ web, admin });
+  scenario.run(`update shop_web ${admin.replaceAll("http.", "http.admin.")}`);
+  expect(isClosed()).toBe(false);
+});
+
 test("closes the path in a stack that has no network of its own", () => {
   create(admin);
   remove("shop_site");

@@ -64,16 +64,17 @@ function reserveExposedUrls(draft: Draft, removed: Service, context: Context): r
 }
 
 /**
- * Removes the placeholders that a route has replaced. The gate asks before a new service replaces one with a public
- * route, so only `created` may do that. A stack revision has a step of its own for placeholders.
+ * Removes the placeholders that a route has replaced. The gate asks before a new public route replaces one, so only the
+ * URLs that `spec` adds may do that. A stack revision has a step of its own for placeholders.
  */
-export function removeReplacedPlaceholders(draft: Draft, created: ServiceSpec, context: Context): void {
-  const own = getServiceSettings(created).routes;
+export function removeReplacedPlaceholders(draft: Draft, spec: ServiceSpec, context: Context, before?: Service): void {
+  const own = getServiceSettings(spec).routes;
   if (own.length === 0 || context.execute !== undefined) return;
-  const isOwn = ({ host, path }: RouteUrl): boolean => own.some((route) => hasUrl(route, host, path));
+  const isOwn = ({ host, path }: RouteUrl): boolean =>
+    own.some((route) => hasUrl(route, host, path)) && !getRoutes(before).some((route) => hasUrl(route, host, path));
   removePlaceholders(
     draft,
-    created.Labels[stackLabel],
+    spec.Labels[stackLabel],
     context,
     (routes, each) => routes.replaces(each) && routes.listOpenUrls(each).every(isOwn),
   );
