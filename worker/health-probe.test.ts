@@ -21,7 +21,7 @@ test("rechecks a task until the engine's first check", () => {
 
 test.each([
   [5_000, [2, 4]],
-  [30_000, [2, 4, 7, 10, 13, 16, 19, 22, 25, 28]],
+  [30_000, [2, 4, 7, 10, 13, 16, 19, 22, 25, 28, 30]],
 ])("rechecks a task during a monitor period of %i ms, even if the engine's check passes earlier", (ms, seconds) => {
   expect(listRechecks(1, ms)).toEqual(seconds);
 });

@@ -47,7 +47,9 @@ export function getRecheckTime(task: ProbedTask): MonotonicTime {
   if (getRecheckFailure(task) !== undefined) return lastAt + recheckMs;
   const monitorMs = item?.monitorMs ?? times.updateMonitorMs;
   const at = lastAt + Math.max(recheckMs, Math.min(lastAt - runningAt, monitorMs / 10));
-  if (at <= runningAt + monitorMs) return at;
+  const endAt = runningAt + monitorMs;
+  // The confirmation at the end of the period needs a recent result.
+  if (lastAt + recheckMs <= endAt) return Math.min(at, endAt);
   return container.health === "starting" ? lastAt + Math.max(recheckMs, (lastAt - runningAt) / 2) : never;
 }
 

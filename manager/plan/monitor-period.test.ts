@@ -25,6 +25,10 @@ describe.each([
     };
     play("nodes w1 w2", `create web image=web:1 parallel=1 onfail=rollback order=start-first ${spec}`, "work");
     play("wait 10000", `update web image=web:2 ${change}`);
+    if (spec.includes("stop-first")) {
+      report("web:2", { state: "ready" });
+      play("report web.1a=shutdown");
+    }
     report("web:2", { isMonitored: true });
     return {
       play,
@@ -67,6 +71,26 @@ describe.each([
     expect(listBackends()).toEqual(["web:2"]);
     play("kill w2", "wait 60000");
     expect(listBackends()).toEqual(["web:1"]);
+  });
+
+  test("keeps the old task and the update while the node of both tasks is down", () => {
+    const { play, report, getState, listBackends } = startUpdate("constraint=node.hostname==w1");
+    play("kill w1", "wait 20000", "revive w1");
+    report("web:2", { isMonitored: true });
+    report("web:1", {});
+    expect(getState()).toBe("updating");
+    report("web:2", { state: "failed", exitCode: 1 });
+    expect([getState(), listBackends()]).toEqual(["rollback_completed", ["web:1"]]);
+  });
+
+  test.each(["start-first", "stop-first"])("does not count a reboot as the monitor period: %s", (order) => {
+    const { play, report, getState } = startUpdate(`order=${order}`);
+    report("web:2", { state: "starting", isInterrupted: true });
+    play("wait 20000");
+    report("web:2", { isMonitored: true });
+    expect(getState()).toBe("updating");
+    report("web:2", { state: "failed", exitCode: 1 });
+    expect(getState()).toMatch(/^rollback/);
   });
 
   test("continues the update on another node if the node of the new task stays down", () => {

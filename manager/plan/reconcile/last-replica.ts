@@ -5,7 +5,7 @@ import { mountsData } from "../../../model/service/mount-kind.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { failsHealthRecheck } from "../../../model/task/checks.ts";
 import { isUpdateStep } from "../../../model/task/origin.ts";
-import { isAssigned, isAvailable, type Task } from "../../../model/task/task.ts";
+import { isAssigned, isAvailable, isLive, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import type { ReconcileContext } from "./loss.ts";
 import { isOutdated } from "./outdated.ts";
@@ -52,11 +52,15 @@ export function findKeptReplica(
 export function getOverlapEnd({ service, slots, view }: Input, config: UpdateConfig = {}): Instant {
   const [slot] = slots;
   if (slot === undefined || slots.length > 1) return 0;
-  const reachable = slot.wanted.filter(({ away }) => away === undefined);
-  if (reachable.length !== 2 || !reachable.every(isAvailable)) return 0;
   if (service.updateStatus?.state.startsWith("rollback") === true || replacesAllRegardless(config)) return 0;
-  const [next, ...others] = reachable.filter((task) => !isOutdated(task, service, view));
-  if (next === undefined || others.length > 0 || mountsData(next.spec)) return 0;
+  const started = slot.wanted.filter((task) => isLive(task) && task.status.state === "running");
+  const old = started.filter((task) => isOutdated(task, service, view));
+  const current = started.filter((task) => !old.includes(task));
+  if (old.length === 0 || current.length === 0 || mountsData(service.spec.TaskTemplate)) return 0;
+  // Both tasks may be on a node that is down or rebooting, and the old task may be the last to come back.
+  if (current.every(({ status }) => status.isMonitored === true)) return never;
+  const [next, ...others] = current.filter(isAvailable);
+  if (next === undefined || others.length > 0 || !old.some(isAvailable)) return 0;
   return failsHealthRecheck(next) ? never : getProvenAt(next, slot.tasks, config);
 }
 

@@ -121,11 +121,11 @@ function mustStop({ loss }: TaskEvaluation): boolean {
 }
 
 /**
- * Marks a replacement task as a step of the running update or rollback if the replaced task had an older spec. The
- * update then monitors the replacement for failures.
+ * Marks a replacement task as a step of the running update or rollback if the replaced task had an older spec, or
+ * had not passed the monitor period. The update then monitors the replacement for failures.
  */
 export function markAsUpdateStep(start: StartAction, previous: Task, service: ConfiguredService): StartAction {
-  return isUpdating(service) && previous.specVersion !== service.specVersion
+  return isUpdating(service) && (previous.specVersion !== service.specVersion || previous.status.isMonitored === true)
     ? { ...start, origin: toUpdateOrigin(start) }
     : start;
 }

@@ -5,7 +5,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { insistsOnStartFirst } from "../../../model/labels/update-order.ts";
 import { listOperations } from "../../../model/operation/operation.ts";
 import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
-import { getProvenAt } from "../../../model/service/crash-loop.ts";
+import { getProvenAt, getStableAt } from "../../../model/service/crash-loop.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
@@ -459,7 +459,10 @@ function completeUpdate(
   const hasStartingTasks = live.some(
     (task) => (task.meta.createdAt >= status.startedAt || isUpdateTask(task, service, status)) && isStarting(task),
   );
-  if (hasOutdatedTasks || hasStartingTasks) return noActions;
+  // An unconfirmed task on a down node need not be awaited if another node has confirmed the spec.
+  const unconfirmed = live.filter((task) => task.status.isMonitored === true);
+  const isAwaited = (task: Task): boolean => task.away === undefined || unconfirmed.length === live.length;
+  if (hasOutdatedTasks || hasStartingTasks || unconfirmed.some(isAwaited)) return noActions;
   const dueAt = getMaximum([
     0,
     ...created.map((task) => getUpSince(task) + getMonitorMs(config)),
@@ -467,7 +470,7 @@ function completeUpdate(
     ...slots.flatMap(({ wanted, tasks }) =>
       wanted
         .filter((task) => isAvailable(task) && isUpdateTask(task, service, status))
-        .map((task) => getProvenAt(task, tasks, config)),
+        .map((task) => getStableAt(task, tasks, config)),
     ),
   ]);
   if (dueAt > now) return { actions: [], wakeAt: dueAt };
