@@ -431,7 +431,7 @@ if (sizes.includes("100k") || sizes.includes("failover"))
       mkdirSync(directory);
       await skein("m1", "backup", "target", "add", "local", directory);
       const labels = "--label-rm skein.standby --label-rm skein.standby.max-pause --label-add skein.backup.to=local";
-      await docker("m1", ...`service update -d ${labels} ${name}`.split(" "));
+      await skein("m1", ...`service update -d --yes ${labels} ${name}`.split(" "));
       await skein("m1", "backup", "run", "--quiet", name);
       await docker("m1", "node", "update", "--availability", "active", "m1");
       await disks[1]?.cutPower();
