@@ -158,7 +158,7 @@ test("runs scheduled backups of the service and the cluster state, and prunes th
     },
     180_000,
   );
-  await skein("service", "update", "--detach", "--label-rm", "skein.backup.schedule", "shop_db");
+  await skein("service", "update", "--detach", "--yes", "--label-rm", "skein.backup.schedule", "shop_db");
   await skein("backup", "prune", "--include-recent", "shop_db");
   expect(await get<readonly BackupSummary[]>("/skein/v1/backups/snapshots?service=shop_db")).toHaveLength(2);
   expect(await get<readonly BackupStatus[]>("/skein/v1/backups")).toMatchObject([{ Problems: [] }, { Problems: [] }]);
