@@ -15,7 +15,7 @@ const lifetimeMs = 5 * 60_000;
 
 export interface PlaceholderExpiry {
   readonly expired: readonly Service[];
-  /** The time at which to look again. A placeholder in use needs no timely removal, so it is not watched. */
+  /** The time at which to look again. A placeholder that is still in use is checked again after each lifetime. */
   readonly checkAt: Instant;
 }
 
