@@ -93,6 +93,22 @@ describe.each([
     expect(getState()).toMatch(/^rollback/);
   });
 
+  test.each([
+    [60_000, /^rollback/],
+    [600_000, /^completed/],
+  ])("watches for a crash loop after a reboot %i ms after the update: %s", (delayMs, state) => {
+    const { play, report, getState } = startUpdate("");
+    report("web:2", {});
+    play("wait 5000", "work", `wait ${delayMs}`);
+    report("web:2", { state: "starting", isInterrupted: true });
+    for (let crashes = 0; crashes < 12 && getState() === "completed"; crashes += 1) {
+      play("work", "wait 10000");
+      report("web:2", { state: "failed", exitCode: 1 });
+      if (getState() === "completed") play("wait 8000");
+    }
+    expect(getState()).toMatch(state);
+  });
+
   test("continues the update on another node if the node of the new task stays down", () => {
     const { play, getState, listBackends } = startUpdate(
       "constraint=node.role==manager",

@@ -1,4 +1,5 @@
 import { type Instant, never } from "../../base/clock.ts";
+import { getMaximum } from "../../base/collections.ts";
 import { getNodeVolumeSources } from "../labels/volume-affinity.ts";
 import { getRequestedService } from "../release/hold.ts";
 import { times } from "../shared/limit.ts";
@@ -16,15 +17,20 @@ import type { UpdateConfig } from "./spec.ts";
 /** Covers two crashes and their restart delays. A later crash is less likely to be the fault of the update. */
 const crashWatchMs = 120_000;
 const minCrashes = 2;
+/** Covers a reboot that starts during the watch, and the host recovery that follows it. */
+const maxWatchDelayMs = 3 * crashWatchMs;
 
-/** Whether a crash loop would still trigger the failure action of the service's last update. */
-export function isUnderCrashWatch(service: Service, now: Instant): boolean {
+/** Whether a crash loop in the slot would still trigger the failure action of the service's last update. */
+export function isUnderCrashWatch(service: Service, slotTasks: readonly Task[], now: Instant): boolean {
   const { spec, updateStatus: status, specVersion, previousSpecVersion = specVersion } = service;
   if (!watchesCrashes(spec.UpdateConfig) || previousSpecVersion === specVersion) return false;
   if (status?.state === "updating") return true;
-  return (
-    status?.state === "completed" && now <= (status.completedAt ?? 0) + crashWatchMs && !wouldRemountVolume(service)
-  );
+  if (status?.state !== "completed") return false;
+  const { completedAt = 0 } = status;
+  // Crashes do not count while a host recovers, so the watch starts again afterwards.
+  const recoveries = slotTasks.map(({ recoveryEndsAt = 0 }) => recoveryEndsAt);
+  const startedAt = getMaximum([completedAt, ...recoveries.filter((at) => at <= completedAt + maxWatchDelayMs)]);
+  return now <= startedAt + crashWatchMs && !wouldRemountVolume(service);
 }
 
 /**

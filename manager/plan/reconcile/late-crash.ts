@@ -12,9 +12,8 @@ export function findLateCrash(
   slots: readonly Slot[],
   { service, view, now }: Pick<ReconcileContext, "service" | "view" | "now">,
 ): Task | undefined {
-  if (!isUnderCrashWatch(service, now)) return undefined;
   const isLooping = (task: Task, { tasks }: Slot): boolean =>
-    task.specVersion === service.specVersion && isCrashLooping(task, tasks);
+    task.specVersion === service.specVersion && isCrashLooping(task, tasks) && isUnderCrashWatch(service, tasks, now);
   const [crashed] = slots.flatMap((slot) => slot.wanted.filter((task) => isLooping(task, slot)));
   const { MaxFailureRatio = 0 } = service.spec.UpdateConfig ?? {};
   if (crashed === undefined || MaxFailureRatio === 0) return crashed;
