@@ -16,7 +16,6 @@ services:
     healthcheck:
       test: ["CMD", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1/healthz"]
       interval: 3s
-      timeout: 2s
       retries: 3
     stop_grace_period: 5s
     deploy:

@@ -29,9 +29,7 @@ async function install(cluster: ReleaseCluster, commit: string): Promise<void> {
     const token = await cluster.sh("m1", `skein swarm join-token --quiet ${host === "w1" ? "worker" : "manager"}`);
     await cluster.sh(host, `skein swarm join --token ${token} 10.99.0.11:2377`);
   }
-  // On a busy host, the example's health check would time out and restart containers, regardless of the upgrade.
-  const edits = "s/== w2/== w1/; s/timeout: 2s/timeout: 60s/";
-  await cluster.sh("m1", `sed '${edits}' /mnt/${relative(root, counterStack)} >/tmp/compose.yml`);
+  await cluster.sh("m1", `sed 's/== w2/== w1/' /mnt/${relative(root, counterStack)} >/tmp/compose.yml`);
   await cluster.sh("m1", "skein stack deploy --resolve-image never -c /tmp/compose.yml counter");
 }
 

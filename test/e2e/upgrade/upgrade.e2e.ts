@@ -282,7 +282,7 @@ test("names the losses of a rollback, and returns to the kept state while it kee
   await waitForContainers("counter_web", 3);
   // The rollback would stop a task that has replaced an older task, for example on a node that was marked as down.
   expect((await readPlan("m3")).Losses).not.toContain("service counter_web: newer tasks are replaced");
-  // At a raised priority, daemons that start together take both cores, and the containers' health checks time out.
+  // At a raised priority, daemons that start together would take both cores from the containers.
   delete process.env["SKEIN_LAB_PRIORITY"];
   await runUnderLoad([
     async () => {
