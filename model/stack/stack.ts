@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { Caller } from "../cluster/access.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { NetworkSpec } from "../network/network.ts";
+import { getFailureAction } from "../service/failure-action.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import type { GrantId, ServiceId } from "../shared/id.ts";
 import type { StackAction } from "./action.ts";
@@ -146,4 +147,9 @@ export function findUnfinishedRevision(stack: Stack | undefined): StackRevision 
 export function findPendingPlan(view: StackView, stack: string): StackPlan | undefined {
   const revision = findUnfinishedRevision(view.stack(stack));
   return revision && view.stackPlan(getPlanId(stack, revision.number));
+}
+
+/** Whether the revision is rolled back if a service with this spec fails. */
+export function rollsBackOnFailure({ onFailure }: StackRevision, spec: ServiceSpec): boolean {
+  return onFailure === "rollback" || (onFailure === "default" && getFailureAction(spec) === "rollback");
 }

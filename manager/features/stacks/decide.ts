@@ -16,6 +16,7 @@ import { findCrashLoop } from "../../plan/rollout/crash-loop.ts";
 import type { Failed, Health } from "../../plan/rollout/health.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { listDownNodes } from "./down-nodes.ts";
+import { findFailingDependency } from "./failing-dependency.ts";
 import {
   type Deploy,
   findStackService,
@@ -139,7 +140,12 @@ export function decideStep(deploy: Deploy, input: DecisionInput): Decision {
   if (step === undefined) return { kind: "end", state: "succeeded" };
   if (step.kind !== "wait" && step.kind !== "verify") return awaitSafePoint(deploy, input, written);
   const checked = written.map((target) => ({ ...target, health: getTargetHealth(deploy, target, input) }));
-  return decideWait(deploy, step, checked, input);
+  const decision = decideWait(deploy, step, checked, input);
+  const failing = findFailingDependency(revision, checked);
+  if (failing === undefined || decision.kind === "end" || decision.kind === "mark") return decision;
+  if (input.now >= failing.failsAt) return toFailure(failing.name, failing.failure);
+  const wakeAt = Math.min(failing.failsAt, decision.kind === "wait" ? decision.wakeAt : never);
+  return { kind: "wait", wakeAt, reason: failing.name };
 }
 
 /** A service takes its ports as soon as it exists, so no step runs before Compose's containers have stopped. */

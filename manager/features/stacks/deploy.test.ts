@@ -52,6 +52,48 @@ describe("order", () => {
     expect(cluster.runningImages).toEqual(["api:2", "web:2", "worker:2"]);
   });
 
+  describe("when the traffic of a dependency returns to its old task", () => {
+    async function failRecheck(options = "") {
+      const file = (tag: number) => ({
+        api: `image=api:${tag} order=start-first parallel=1 ${options}`,
+        web: `image=web:${tag} order=start-first parallel=1 after=api`,
+      });
+      await cluster.deploy(file(1));
+      await cluster.admin.deploy(file(2), { Atomic: undefined });
+      await cluster.wait(2);
+      expect(cluster.runningImages).toContain("web:2");
+      cluster.reportRecheck("api:2", "failed");
+    }
+
+    test("rolls the dependents back after one monitor period", async () => {
+      await failRecheck();
+      await cluster.wait(6);
+      expect(cluster.states).toEqual(["succeeded", "failed", "deploying"]);
+      expect((await cluster.admin.inspect(2)).Error).toMatch(
+        /shop_api .*health check has failed for 5s.* new shop_web/,
+      );
+      await cluster.finish();
+      expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+    });
+
+    test("succeeds if the check passes again in time", async () => {
+      await failRecheck();
+      await cluster.wait(4);
+      cluster.reportRecheck("api:2", "passed");
+      await cluster.finish();
+      expect([cluster.states, cluster.runningImages]).toEqual([
+        ["succeeded", "succeeded"],
+        ["api:2", "web:2"],
+      ]);
+    });
+
+    test.each(["onfail=pause", "monitor=30000"])("keeps waiting with %s", async (options) => {
+      await failRecheck(options);
+      await cluster.wait(20);
+      expect(cluster.states).toEqual(["succeeded", "deploying"]);
+    });
+  });
+
   test("leaves the services with the same image unchanged when a release command fails", async () => {
     await cluster.deploy(migrating(1));
     await cluster.deploy(migrating("bad"));

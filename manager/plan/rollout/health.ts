@@ -43,6 +43,8 @@ interface Starting {
   readonly crash?: Crash;
   /** Every replica runs the new spec at its first attempt, and the update only awaits the end of its monitor period. */
   readonly isRolledOut?: boolean;
+  /** A new task that fails its check while an old task gets the traffic. */
+  readonly bypassedTask?: Task;
 }
 
 export interface Crash {
@@ -76,9 +78,19 @@ export function evaluateHealth(view: View, service: ConfiguredService): Health {
     (task) => isUpdateStep(task) && task.restart === undefined,
   );
   const progressAt = getMaximum([0, ...replacements.map((task) => task.status.runningAt ?? 0)]);
-  if (health.kind === "starting") return { ...health, progressAt };
+  if (health.kind === "starting") {
+    const bypassedTask = findBypassedTask(view, service, replacements);
+    return { ...health, progressAt, ...(bypassedTask && { bypassedTask }) };
+  }
   const isRolledOut = health.kind === "running" && health.isOnDownNode !== true && !hasUnprovenReplica(view, service);
   return { kind: "starting", message: status.message, progressAt, ...(isRolledOut && { isRolledOut }) };
+}
+
+function findBypassedTask(view: View, service: ConfiguredService, replacements: readonly Task[]): Task | undefined {
+  const failing = replacements.find((task) => isRunning(task) && failsReadyCheck(task));
+  if (failing === undefined) return undefined;
+  const backends = selectBackends(service, [...view.tasksOfService(service.id)]);
+  return backends.some((task) => isOutdated(task, service, view)) ? failing : undefined;
 }
 
 /** A restarted replica may be in a crash loop, so a rollback would not keep it, even if a dependent had used its data. */

@@ -1,5 +1,7 @@
 import type { Pausable } from "../../../../base/pausable.ts";
+import { getFailureAction } from "../../../../model/service/failure-action.ts";
 import { SkeinError } from "../../../../model/shared/error.ts";
+import { rollsBackOnFailure } from "../../../../model/stack/stack.ts";
 import { evaluateHealth } from "../../../plan/rollout/health.ts";
 import { createDraft, type Draft, mergeDraft } from "../../../store/draft.ts";
 import { type Deploy, findPrevious, findStackService, getSpec, listDeploys, listWrittenNames } from "../history.ts";
@@ -38,9 +40,9 @@ function findReasonToStay(draft: Draft, failed: Deploy): string | undefined {
   // The other client's update is newer than this revision, and may be the fix for it.
   if (failure.Cause === "modified" && hasNewerVersion(draft, failed, entry.name))
     return `that would undo the newer update of ${entry.name}`;
-  const action = getSpec(draft, entry).UpdateConfig?.FailureAction;
-  if (revision.onFailure === "default" && (action === "pause" || action === "continue"))
-    return `service ${entry.name} has the failure action ${action}`;
+  const spec = getSpec(draft, entry);
+  if (!rollsBackOnFailure(revision, spec))
+    return `service ${entry.name} has the failure action ${getFailureAction(spec)}`;
   // An outage elsewhere must not undo a fix.
   const isUnrelated = entry.effect === "keep" && (entry.before?.state === "broken" || failure.DownNodes !== undefined);
   const written = listWrittenNames(failed);
