@@ -184,10 +184,10 @@ export async function fetchFromClient(url: string): Promise<string | undefined> 
 interface LoadReport {
   readonly answered: number;
   /**
-   * The number of responses that have no visit count. The count is missing if the task could not resolve and reach
-   * redis in time.
+   * The duration in milliseconds of each response that has no visit count. The count is missing if the task could not
+   * resolve and reach redis in time.
    */
-  readonly uncounted: number;
+  readonly uncounted: readonly number[];
   readonly failures: readonly { readonly at: number; readonly url: string; readonly error: string }[];
   readonly lastAnswerAt: number;
   readonly clients: readonly string[];

@@ -10,8 +10,8 @@ const [pauseMs = "10", timeoutMs = "2000", ...urls] = process.argv.slice(2);
 const failures: { readonly at: number; readonly url: string; readonly error: string }[] = [];
 const responseTimeoutMs = 30_000;
 const clients = new Set<string>();
+const uncounted: number[] = [];
 let answered = 0;
-let uncounted = 0;
 let lastAnswerAt = 0;
 let stopping = false;
 process.stdin.on("end", () => {
@@ -22,10 +22,11 @@ process.stdin.resume();
 for (let iteration = 0; !stopping; iteration += 1) {
   const url = urls[iteration % urls.length] ?? "";
   try {
+    const startedAt = performance.now();
     const body = await get(url);
     answered += 1;
     console.log("");
-    if (!/^count: \d+$/m.test(body)) uncounted += 1;
+    if (!/^count: \d+$/m.test(body)) uncounted.push(performance.now() - startedAt);
     lastAnswerAt = Date.now();
     const client = /^client: (.+)$/m.exec(body)?.[1];
     if (client !== undefined) clients.add(client);

@@ -112,7 +112,7 @@ test("no container is restarted and no request is dropped during the upgrade and
   await load?.finish();
   const report = JSON.parse(load?.output.trim() ?? "");
   console.log(`${report.answered} requests`);
-  expect(report).toMatchObject({ failures: [], uncounted: 0 });
+  expect(report).toMatchObject({ failures: [], uncounted: [] });
   expect(report.answered).toBeGreaterThan(100);
   const tasks = await lab.sh("m1", "skein stack ps --no-trunc counter");
   // An extra container means that a node was marked down. The logs show how long its daemon took to restart.

@@ -10,6 +10,7 @@ import {
   lab,
   leader,
   managerNames,
+  measureSeconds,
   nodeNames,
   removeAllServices,
   root,
@@ -36,6 +37,10 @@ afterAll(async () => {
   await docker("m1", "stack", "rm", "counter");
   await removeAllServices();
 });
+
+const dnsTimeoutSeconds = 5;
+/** The resolver starts this long after skeind's API. */
+const dataPlaneStartSeconds = 2;
 
 const getPageUrl = (host: string): string => `http://${lab.host(host).address}:8080/`;
 
@@ -145,16 +150,22 @@ describe("faults", () => {
     await allowSlowRestarts();
     const before = await containerIds();
     const load = startLoad(nodeNames.map(getPageUrl));
+    let dnsTimeouts = 0;
     for (const host of nodeNames) {
-      await lab.killAgent(host);
-      await lab.start(host);
+      const seconds = await measureSeconds(() => lab.killAgent(host).then(() => lab.start(host)));
+      // A lookup waits for five seconds. On a slow host, skeind and the fallback resolver both need longer to start.
+      dnsTimeouts += Math.floor((seconds + dataPlaneStartSeconds) / dnsTimeoutSeconds);
       await waitUntilHealthy();
       await load.waitForResponses(12);
     }
     const report = await load.stop();
     expect(report.answered).toBeGreaterThan(50);
     expect(report.failures).toEqual([]);
-    expect(report.uncounted).toBe(0);
+    expect(
+      report.uncounted.filter((ms) => ms < dnsTimeoutSeconds * 1_000),
+      "no lookup fails early",
+    ).toEqual([]);
+    expect(report.uncounted.length).toBeLessThanOrEqual(dnsTimeouts);
     expect(report.clients).toEqual([lab.host("client").address]);
     expect(await containerIds()).toEqual(before);
   });

@@ -60,7 +60,7 @@ async function expectUpgradeUnderLoad(cluster: ReleaseCluster): Promise<void> {
   console.log(`${report.answered} requests`);
   // The task history distinguishes a fault of the upgrade from health checks that time out on an overloaded host.
   const tasks = await cluster.sh("m1", "skein stack ps --no-trunc counter");
-  expect(report, `${output}\n${tasks}`).toMatchObject({ failures: [], uncounted: 0 });
+  expect(report, `${output}\n${tasks}`).toMatchObject({ failures: [], uncounted: [] });
   expect(report.answered).toBeGreaterThan(100);
   expect(await listContainers(cluster)).toEqual(containers);
   for (const host of cluster.hosts) expect(await cluster.sh(host, "skeind --version")).toContain(manifest.version);

@@ -59,7 +59,7 @@ test("rotates the root CA without losing a request, a container or a node", asyn
   await load.waitForResponses(20);
   const report = await load.stop();
   expect(report.failures).toEqual([]);
-  expect(report.uncounted).toBe(0);
+  expect(report.uncounted).toEqual([]);
   expect(await runningContainers()).toEqual(before);
   const next = await docker("m1", "swarm", "ca");
   expect(next).not.toBe(root);
