@@ -64,10 +64,15 @@ export const variationFiles = toPaths([
 ]);
 
 /** Files that start their own lab. */
-export const ownLabFiles = toPaths(["monitoring/doctor", "recovery/backup"]);
+export const ownLabFiles = toPaths(["recovery/backup"]);
 
 /** Slow files that start their own lab or systemd host. `test:long` runs them. */
-export const slowOwnLabFiles = toPaths(["install/debian", "recovery/clock-skew", "networking/nat"]);
+export const slowOwnLabFiles = toPaths([
+  "install/debian",
+  "recovery/clock-skew",
+  "networking/nat",
+  "monitoring/doctor",
+]);
 
 /** These files install the Debian package. The package must be built before the suites start. */
 export const packageFiles = toPaths(["install/package", "install/debian"]);

@@ -56,7 +56,7 @@ export const extendedSuites: readonly Part[] = [
     files: [mainUpgradeFile],
     download: downloadPreviousVersion,
   }),
-  suite("hosts", "restore, skein doctor and other tests with their own lab", {
+  suite("hosts", "a restore of the cluster in its own lab", {
     config: "test/e2e/own-lab.config.ts",
     files: ownLabFiles,
   }),
@@ -75,7 +75,7 @@ export const extendedSuites: readonly Part[] = [
  * read that directory.
  */
 export const longSuites: readonly Part[] = [
-  suite("systemd", "the Debian package under systemd, wrong clocks, NAT", {
+  suite("systemd", "the Debian package under systemd, wrong clocks, NAT, skein doctor", {
     config: "test/e2e/own-lab.config.ts",
     files: slowOwnLabFiles,
   }),

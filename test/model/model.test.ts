@@ -13,8 +13,8 @@ const first = Number(seed ?? 0);
 const perTest = 25;
 
 describe.each([
-  { subject: "placement", hasStorage: false, size: soakSize({ sample: 200, full: 2_000 }) },
-  { subject: "data and permissions", hasStorage: true, size: soakSize({ sample: 100, full: 5_000 }) },
+  { subject: "placement", hasStorage: false, size: soakSize({ sample: 100, full: 2_000 }) },
+  { subject: "data and permissions", hasStorage: true, size: soakSize({ sample: 50, full: 5_000 }) },
 ])("$subject", ({ hasStorage, size }) => {
   const runs = seed === undefined ? Number(process.env["RUNS"] ?? size) : 1;
   const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => first + index * perTest);

@@ -85,6 +85,7 @@ const slowFiles: readonly string[] = [
   "test/cluster/services/standby-pauses.test.ts",
   "test/cluster/services/standby.test.ts",
   "test/cluster/services/volume-commands.test.ts",
+  "test/cluster/services/volume-install-crash.test.ts",
   "test/cluster/services/volume-move.test.ts",
   "test/cluster/transport/large-transfers.test.ts",
   "test/cluster/transport/slow-link.test.ts",
