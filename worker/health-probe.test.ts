@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { getRecheckTime } from "./health-probe.ts";
+import { getMonitorEnd, getRecheckFailure, getRecheckTime, recordProbe } from "./health-probe.ts";
 
 /** Lists the seconds at which a passing check runs again, if the engine's first check passes at `healthyAt`. */
 function listRechecks(healthyAt: number, monitorMs = 5_000): readonly number[] {
   const seconds: number[] = [];
   for (let at = 0; ; seconds.push(at / 1_000)) {
-    const healthProbe = { at, hasPassed: true, isRecheck: at > 0 };
+    const healthProbe = { at, hasPassed: true };
     const getNext = (now: number) => {
       const health = now < healthyAt * 1_000 ? "starting" : "healthy";
       return getRecheckTime({ item: { monitorMs }, runningAt: 0, healthProbe, container: { health } });
@@ -28,4 +28,39 @@ test.each([
 
 test("rechecks a task rarely if the interval is a day", () => {
   expect(listRechecks(86_400).length).toBeLessThan(30);
+});
+
+/** Runs the rechecks of a new task for up to two minutes. Returns the changes of its result, and its confirmation. */
+function listReports(fails: (seconds: number) => boolean, monitorMs: number): readonly string[] {
+  let task = { item: { monitorMs }, runningAt: 0, healthProbe: undefined, container: { health: "healthy" } };
+  const reports: string[] = [];
+  for (let [at, last] = [getRecheckTime(task), "passes"]; at < 120_000; at = getRecheckTime(task)) {
+    if (getMonitorEnd(task) < at) break;
+    task = { ...task, healthProbe: recordProbe(task, at, !fails(at / 1_000)) };
+    const output = getRecheckFailure(task)?.output;
+    const result = output === undefined ? "passes" : output.includes("three times") ? "keeps failing" : "fails";
+    if (result !== last) reports.push(`${at / 1_000} ${result}`);
+    last = result;
+  }
+  return getMonitorEnd(task) < 120_000 ? [...reports, `${getMonitorEnd(task) / 1_000} confirmed`] : reports;
+}
+
+test.each([
+  ["one failure", 5_000, (at) => at === 2, ["2 fails", "4 passes", "9 confirmed"]],
+  [
+    "two failures",
+    5_000,
+    (at) => at === 2 || at === 6,
+    ["2 fails", "4 passes", "6 fails", "14 passes", "13 confirmed"],
+  ],
+  ["an outage", 15_000, (at) => at < 9, ["2 fails", "6 keeps failing", "10 passes", "25 confirmed"]],
+  ["one failure in a long period", 100_000, (at) => at === 2, ["2 fails", "4 passes", "100 confirmed"]],
+  [
+    "flapping",
+    15_000,
+    (at) => at >= 4 && (at - 4) % 11 < 8,
+    ["4 fails", "8 keeps failing", "12 passes", "16 keeps failing"],
+  ],
+])("confirms a task only after its check has passed for a monitor period: %s", (_, monitorMs, fails, reports) => {
+  expect(listReports(fails, monitorMs)).toEqual(reports);
 });

@@ -1,7 +1,7 @@
 import { type MonotonicTime, never } from "../base/clock.ts";
 import { times } from "../model/shared/limit.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
-import { type CheckResult, healthRecheckFailure } from "../model/task/checks.ts";
+import { type CheckResult, healthRecheckFailure, repeatedRecheckFailure } from "../model/task/checks.ts";
 import type { AwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
 
@@ -14,8 +14,29 @@ import type { ContainerStatus } from "./container.ts";
 export interface HealthProbe {
   readonly at: MonotonicTime;
   readonly hasPassed: boolean;
-  /** Whether the task was already running. */
-  readonly isRecheck: boolean;
+  /** Absent unless a check has failed since the task became running. */
+  readonly failures?: RecheckFailures;
+}
+
+interface RecheckFailures {
+  readonly count: number;
+  /** The first pass after the last failure. */
+  readonly recoveredAt?: MonotonicTime;
+  /** Whether the check has failed again after a recovery. */
+  readonly isFlapping: boolean;
+}
+
+/** Returns the task's `healthProbe` after a check. */
+export function recordProbe(
+  { healthProbe, runningAt }: ProbedTask,
+  at: MonotonicTime,
+  hasPassed: boolean,
+): HealthProbe {
+  const last = healthProbe?.failures;
+  if (runningAt === undefined) return { at, hasPassed };
+  if (hasPassed) return { at, hasPassed, ...(last && { failures: { recoveredAt: at, ...last } }) };
+  const isFlapping = last !== undefined && (last.isFlapping || last.recoveredAt !== undefined);
+  return { at, hasPassed, failures: { count: (last?.count ?? 0) + 1, isFlapping } };
 }
 
 const probeDelayMs = { first: 250, max: 5_000 } as const;
@@ -27,6 +48,9 @@ export function getProbeTime(startedAt: MonotonicTime, last: HealthProbe | undef
 }
 
 const recheckMs = 2_000;
+const repeatedFailures = 3;
+/** Without this limit, occasional failures would extend a long monitor period forever. */
+const maxRecoveryMs = 30_000;
 
 interface ProbedTask {
   readonly item?: Pick<TaskItem, "monitorMs"> | undefined;
@@ -47,21 +71,35 @@ export function getRecheckTime(task: ProbedTask): MonotonicTime {
   if (getRecheckFailure(task) !== undefined) return lastAt + recheckMs;
   const monitorMs = item?.monitorMs ?? times.updateMonitorMs;
   const at = lastAt + Math.max(recheckMs, Math.min(lastAt - runningAt, monitorMs / 10));
-  const endAt = runningAt + monitorMs;
+  const endAt = Math.max(runningAt + monitorMs, getRecoveryEnd(task));
   // The confirmation at the end of the period needs a recent result.
   if (lastAt + recheckMs <= endAt) return Math.min(at, endAt);
   return container.health === "starting" ? lastAt + Math.max(recheckMs, (lastAt - runningAt) / 2) : never;
 }
 
-/** A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. */
-export function getRecheckFailure({ healthProbe }: ProbedTask): CheckResult | undefined {
-  return healthProbe?.isRecheck === true && !healthProbe.hasPassed ? healthRecheckFailure : undefined;
+/**
+ * A failed recheck counts as a failed `ready` check, so that an update waits, and then fails. A flapping check counts as
+ * failed between its failures too, because each pass would restart the update's deadline.
+ */
+export function getRecheckFailure(task: ProbedTask): CheckResult | undefined {
+  const { at = 0, failures } = task.healthProbe ?? {};
+  if (failures === undefined) return undefined;
+  const hasRecovered = failures.isFlapping ? at >= getRecoveryEnd(task) : failures.recoveredAt !== undefined;
+  if (hasRecovered) return undefined;
+  return failures.count < repeatedFailures ? healthRecheckFailure : repeatedRecheckFailure;
+}
+
+/** After a failure, the check must pass for another monitor period. */
+function getRecoveryEnd({ item, healthProbe }: ProbedTask): MonotonicTime {
+  if (healthProbe?.failures === undefined) return 0;
+  const { recoveredAt = never } = healthProbe.failures;
+  return recoveredAt + Math.min(item?.monitorMs ?? times.updateMonitorMs, maxRecoveryMs);
 }
 
 /** Returns the time at which the worker may confirm that a running task has passed the monitor period of its update. */
 export function getMonitorEnd(task: ProbedTask): MonotonicTime {
   if (task.runningAt === undefined || getRecheckFailure(task) !== undefined) return never;
-  return task.runningAt + (task.item?.monitorMs ?? 0);
+  return Math.max(task.runningAt + (task.item?.monitorMs ?? 0), getRecoveryEnd(task));
 }
 
 /**

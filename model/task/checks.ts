@@ -58,8 +58,15 @@ export const healthRecheckFailure: CheckResult = {
   keepsTraffic: true,
 };
 
+/** Replaces `healthRecheckFailure` from the third failure, which is the default of Docker's `retries`. */
+export const repeatedRecheckFailure: CheckResult = {
+  ...healthRecheckFailure,
+  output: "it passed at first, and has since failed at least three times",
+};
+
 export function failsHealthRecheck({ status }: Pick<Task, "status">): boolean {
-  return status.checks?.ready?.output === healthRecheckFailure.output;
+  const output = status.checks?.ready?.output;
+  return output === healthRecheckFailure.output || output === repeatedRecheckFailure.output;
 }
 
 /** Names the check that makes the task unready. */

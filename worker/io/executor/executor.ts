@@ -14,7 +14,7 @@ import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
-import { getProbePorts } from "../../health-probe.ts";
+import { getProbePorts, recordProbe } from "../../health-probe.ts";
 import { listNewHostPorts } from "../../host-ports.ts";
 import { addRestart, isSameReplica, type LocalReport, mustWaitForRestarted } from "../../local-restart.ts";
 import { withClosingTime } from "../../route-readiness.ts";
@@ -349,8 +349,7 @@ export class Executor {
     const hasPassed =
       (ports === undefined || isContainerListening(ports, { directory, openPorts })) &&
       (await engine.passesHealthCheck(record.requireContainer(), signal).catch(() => false));
-    const isRecheck = record.context.runningAt !== undefined;
-    record.update({ healthProbe: { at: clock.monotonic(), hasPassed, isRecheck } });
+    record.update({ healthProbe: recordProbe(record.context, clock.monotonic(), hasPassed) });
   }
 
   #inspectSignal(record: TaskRecord, stop: StopProgress): void {
