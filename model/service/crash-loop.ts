@@ -17,7 +17,7 @@ import type { UpdateConfig } from "./spec.ts";
 /** Covers two crashes and their restart delays. A later crash is less likely to be the fault of the update. */
 const crashWatchMs = 120_000;
 const minCrashes = 2;
-/** Covers a reboot that starts during the watch, and the host recovery that follows it. */
+/** Covers the watch, a reboot at its end, and the host recovery. A node does not report when it went down. */
 const maxWatchDelayMs = 3 * crashWatchMs;
 
 /** Whether a crash loop in the slot would still trigger the failure action of the service's last update. */

@@ -141,7 +141,7 @@ export function decideStep(deploy: Deploy, input: DecisionInput): Decision {
   if (step.kind !== "wait" && step.kind !== "verify") return awaitSafePoint(deploy, input, written);
   const checked = written.map((target) => ({ ...target, health: getTargetHealth(deploy, target, input) }));
   const decision = decideWait(deploy, step, checked, input);
-  const failing = findFailingDependency(revision, checked);
+  const failing = findFailingDependency(view, deploy, checked);
   if (failing === undefined || decision.kind === "end" || decision.kind === "mark") return decision;
   if (input.now >= failing.failsAt) return toFailure(failing.name, failing.failure);
   const wakeAt = Math.min(failing.failsAt, decision.kind === "wait" ? decision.wakeAt : never);

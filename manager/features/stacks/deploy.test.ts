@@ -6,6 +6,7 @@ import { isReplica } from "../../../model/release/hold.ts";
 import { precondition } from "../../../model/shared/error.ts";
 import type { GrantId } from "../../../model/shared/id.ts";
 import { limits } from "../../../model/shared/limit.ts";
+import { healthRecheckFailure, repeatedRecheckFailure } from "../../../model/task/checks.ts";
 import { findNotices } from "../../problems/problem.ts";
 import { createDraft } from "../../store/draft.ts";
 import { advance } from "./control/advance.ts";
@@ -53,42 +54,46 @@ describe("order", () => {
   });
 
   describe("when the traffic of a dependency returns to its old task", () => {
-    async function failRecheck(options = "") {
-      const file = (tag: number) => ({
-        api: `image=api:${tag} order=start-first parallel=1 ${options}`,
-        web: `image=web:${tag} order=start-first parallel=1 after=api`,
+    /** Deploys the tags of api, mid and web, and lets the check of the last new api task fail. */
+    async function failRecheck(deploys: readonly string[], { options = "", result = repeatedRecheckFailure } = {}) {
+      const file = ([api, mid, web]: string) => ({
+        api: `image=api:${api} order=start-first parallel=1 ${options}`,
+        mid: `image=mid:${mid} order=start-first parallel=1 after=api`,
+        web: `image=web:${web} order=start-first parallel=1 after=mid`,
       });
-      await cluster.deploy(file(1));
-      await cluster.admin.deploy(file(2), { Atomic: undefined });
-      await cluster.wait(2);
-      expect(cluster.runningImages).toContain("web:2");
-      cluster.reportRecheck("api:2", "failed");
+      await cluster.deploy(file("111"));
+      for (const tags of deploys) {
+        await cluster.admin.deploy(file(tags), { Atomic: undefined });
+        await cluster.wait(2);
+      }
+      cluster.reportRecheck(`api:${deploys.at(-1)?.[0]}`, result);
     }
 
-    test("rolls the dependents back after one monitor period", async () => {
-      await failRecheck();
+    test.each([[["222"]], [["212"]], [["222", "322"]]])("rolls back %j after one monitor period", async (deploys) => {
+      await failRecheck(deploys);
       await cluster.wait(6);
-      expect(cluster.states).toEqual(["succeeded", "failed", "deploying"]);
-      expect((await cluster.admin.inspect(2)).Error).toMatch(
-        /shop_api .*health check has failed for 5s.* new shop_web/,
-      );
+      expect(cluster.states.slice(-2)).toEqual(["failed", "deploying"]);
+      const { Error: error } = await cluster.admin.inspect(deploys.length + 1);
+      expect(error).toMatch(/shop_api .*health check still fails after 5s/);
       await cluster.finish();
-      expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+      expect(cluster.runningImages).toEqual(["api:1", "mid:1", "web:1"]);
     });
 
     test("succeeds if the check passes again in time", async () => {
-      await failRecheck();
+      await failRecheck(["222"]);
       await cluster.wait(4);
-      cluster.reportRecheck("api:2", "passed");
+      cluster.reportRecheck("api:2");
       await cluster.finish();
-      expect([cluster.states, cluster.runningImages]).toEqual([
-        ["succeeded", "succeeded"],
-        ["api:2", "web:2"],
-      ]);
+      expect([cluster.states.at(-1), ...cluster.runningImages]).toEqual(["succeeded", "api:2", "mid:2", "web:2"]);
     });
 
-    test.each(["onfail=pause", "monitor=30000"])("keeps waiting with %s", async (options) => {
-      await failRecheck(options);
+    test.each([
+      ["the failure action is pause", "222", { options: "onfail=pause" }],
+      ["the monitor period is longer", "222", { options: "monitor=30000" }],
+      ["a slow check has failed only once", "222", { result: healthRecheckFailure }],
+      ["no other service has changed", "211", {}],
+    ])("keeps waiting if %s", async (_, tags, settings) => {
+      await failRecheck([tags], settings);
       await cluster.wait(20);
       expect(cluster.states).toEqual(["succeeded", "deploying"]);
     });

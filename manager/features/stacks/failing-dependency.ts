@@ -1,9 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
-import { type PlannedService, rollsBackOnFailure, type StackRevision } from "../../../model/stack/stack.ts";
-import { getUnreadyCheckName } from "../../../model/task/checks.ts";
+import { type PlannedService, rollsBackOnFailure } from "../../../model/stack/stack.ts";
+import { getUnreadyCheckName, healthRecheckFailure } from "../../../model/task/checks.ts";
 import type { Failed, Health } from "../../plan/rollout/health.ts";
+import { type Deploy, findPrevious, listDeploys, listRecordedServices } from "./history.ts";
 
 /*
  * A dependent is updated during its dependency's monitor period. If the dependency's new task then fails its check, the
@@ -23,27 +25,35 @@ interface WrittenService {
   readonly health: Health;
 }
 
-/** Returns a service whose old version serves a dependent that the deploy has already updated. */
+/** Returns a service that has passed its check for its dependents, and whose old version now serves them again. */
 export function findFailingDependency(
-  revision: StackRevision,
+  view: View,
+  deploy: Deploy,
   written: readonly WrittenService[],
 ): FailingDependency | undefined {
+  const { revision } = deploy;
   for (const { entry, service, health } of written) {
     const task = health.kind === "starting" ? health.bypassedTask : undefined;
     const check = task?.status.checks?.ready;
-    // Without a rollback, an early end would not help the dependents.
-    if (task === undefined || check === undefined || !rollsBackOnFailure(revision, service.spec)) continue;
-    const dependent = written.find(
-      ({ entry: { dependsOn, effect } }) => dependsOn.includes(entry.name) && ["create", "restart"].includes(effect),
-    );
-    if (dependent === undefined) continue;
+    // A slow health check may not have had its further attempts within a monitor period.
+    if (task === undefined || check === undefined || check.output === healthRecheckFailure.output) continue;
+    const hasDependent = written.some(({ entry: { dependsOn } }) => dependsOn.includes(entry.name));
+    if (!hasDependent || !rollsBackOnFailure(revision, service.spec) || !changesOthers(view, deploy, entry)) continue;
     const monitorMs = getMonitorMs(service.spec.UpdateConfig);
     const message =
-      `the ${getUnreadyCheckName(task)} has failed for ${monitorMs / 1_000}s (${check.output}), so the new ${dependent.entry.name} was reaching the old version; ` +
-      "if such a failure is normal after a start, raise deploy.update_config.monitor";
+      `the ${getUnreadyCheckName(task)} still fails after ${monitorMs / 1_000}s: ${check.output}; ` +
+      "if the application needs more time, raise deploy.update_config.monitor";
     const failure = { kind: "failed", cause: "task", message, taskId: task.id } as const;
     // A new leader resets `stepAt`, which gives the node time to report that the check passes again.
     return { name: entry.name, failsAt: Math.max(check.since, revision.stepAt) + monitorMs, failure };
   }
   return undefined;
+}
+
+/** Whether a rollback would change other services. A superseded deploy may have updated them, even if this one has not. */
+function changesOthers(view: View, deploy: Deploy, { name }: PlannedService): boolean {
+  const target = findPrevious(deploy, listDeploys(view, deploy.stack));
+  if (target === undefined) return false;
+  const specIds = new Set(listRecordedServices(target.plan).map(({ specId }) => specId));
+  return deploy.plan.services.some((other) => other.name !== name && !specIds.has(other.specId));
 }

@@ -3,7 +3,7 @@ import { getRequestedService } from "../../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../../model/service/service.ts";
 import { asId } from "../../../../model/shared/id.ts";
 import type { StackDeployRequest, StackDeployResponse } from "../../../../model/stack/api.ts";
-import { healthRecheckFailure } from "../../../../model/task/checks.ts";
+import type { CheckResult } from "../../../../model/task/checks.ts";
 import {
   isAssigned,
   isDesiredAlive,
@@ -83,14 +83,14 @@ export class StackCluster {
     assert(this.#leader.logs.length === 0, JSON.stringify(this.#leader.logs));
   }
 
-  /** Reports the result of a repeated health check of the running task with this image. */
-  reportRecheck(image: string, result: "passed" | "failed"): void {
+  /** Reports the result of a repeated health check of the running task with this image. No result is a pass. */
+  reportRecheck(image: string, ready?: CheckResult): void {
     const task = assertPresent(
       this.runningTasks.find(({ spec }) => spec.ContainerSpec.Image === image),
       image,
     );
     const report = { taskId: task.id, state: "running", timestamp: this.world.now, message: "" } as const;
-    const details = result === "failed" && { checks: { ready: healthRecheckFailure }, isMonitored: true };
+    const details = ready && { checks: { ready }, isMonitored: true };
     this.world.observe({
       kind: "reports",
       nodeId: assertPresent(task.nodeId, "its node"),
