@@ -59,7 +59,8 @@ export class FailureReporter {
     const task = await ignoreNotFound(this.#context.api.get<Task>(`/tasks/${encodeURIComponent(taskId)}`));
     if (task === undefined) return;
     const { State, Err } = task.Status;
-    const error = Err || (State === "complete" ? "the task exited with code 0" : State);
+    // A task without an error has failed its update only by its checks, and may still be running.
+    const error = Err || (State === "complete" ? "the task exited with code 0" : "the task was not ready");
     await this.#print(service, `${service}${task.Slot ? `.${task.Slot}` : ""} failed`, {
       TaskID: taskId,
       Error: error,
