@@ -46,13 +46,14 @@ function listReports(fails: (seconds: number) => boolean, monitorMs: number): re
 }
 
 test.each([
-  ["one failure", 5_000, (at) => at === 2, ["2 fails", "4 passes", "9 confirmed"]],
+  ["one failure", 5_000, (at) => at === 2, ["2 fails", "4 passes", "19 confirmed"]],
   [
     "two failures",
     5_000,
     (at) => at === 2 || at === 6,
-    ["2 fails", "4 passes", "6 fails", "14 passes", "13 confirmed"],
+    ["2 fails", "4 passes", "6 fails", "24 passes", "23 confirmed"],
   ],
+  ["slow flapping", 5_000, (at) => at >= 3 && (at - 3) % 13 < 4, ["4 fails", "8 passes", "16 keeps failing"]],
   ["an outage", 15_000, (at) => at < 9, ["2 fails", "6 keeps failing", "10 passes", "25 confirmed"]],
   ["one failure in a long period", 100_000, (at) => at === 2, ["2 fails", "4 passes", "100 confirmed"]],
   [
@@ -61,6 +62,6 @@ test.each([
     (at) => at >= 4 && (at - 4) % 11 < 8,
     ["4 fails", "8 keeps failing", "12 passes", "16 keeps failing"],
   ],
-])("confirms a task only after its check has passed for a monitor period: %s", (_, monitorMs, fails, reports) => {
+])("confirms a task only after its check has passed for 15 s: %s", (_, monitorMs, fails, reports) => {
   expect(listReports(fails, monitorMs)).toEqual(reports);
 });

@@ -49,8 +49,8 @@ export function getProbeTime(startedAt: MonotonicTime, last: HealthProbe | undef
 
 const recheckMs = 2_000;
 const repeatedFailures = 3;
-/** Without this limit, occasional failures would extend a long monitor period forever. */
-const maxRecoveryMs = 30_000;
+/** How long a check must pass after a failure. A check that flaps can pass for longer than the default monitor period. */
+const recoveryMs = 15_000;
 
 interface ProbedTask {
   readonly item?: Pick<TaskItem, "monitorMs"> | undefined;
@@ -89,11 +89,10 @@ export function getRecheckFailure(task: ProbedTask): CheckResult | undefined {
   return failures.count < repeatedFailures ? healthRecheckFailure : repeatedRecheckFailure;
 }
 
-/** After a failure, the check must pass for another monitor period. */
-function getRecoveryEnd({ item, healthProbe }: ProbedTask): MonotonicTime {
+function getRecoveryEnd({ healthProbe }: ProbedTask): MonotonicTime {
   if (healthProbe?.failures === undefined) return 0;
   const { recoveredAt = never } = healthProbe.failures;
-  return recoveredAt + Math.min(item?.monitorMs ?? times.updateMonitorMs, maxRecoveryMs);
+  return recoveredAt + recoveryMs;
 }
 
 /** Returns the time at which the worker may confirm that a running task has passed the monitor period of its update. */

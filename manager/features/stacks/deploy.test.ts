@@ -79,6 +79,12 @@ describe("order", () => {
       expect(cluster.runningImages).toEqual(["api:1", "mid:1", "web:1"]);
     });
 
+    test("rolls back after 20 s if the check hangs", async () => {
+      await failRecheck(["222"], { result: healthRecheckFailure });
+      await cluster.wait(21);
+      expect(cluster.states.slice(0, 2)).toEqual(["succeeded", "failed"]);
+    });
+
     test("succeeds if the check passes again in time", async () => {
       await failRecheck(["222"]);
       await cluster.wait(4);
@@ -94,7 +100,7 @@ describe("order", () => {
       ["no other service has changed", "211", {}],
     ])("keeps waiting if %s", async (_, tags, settings) => {
       await failRecheck([tags], settings);
-      await cluster.wait(20);
+      await cluster.wait(18);
       expect(cluster.states).toEqual(["succeeded", "deploying"]);
     });
   });

@@ -19,6 +19,9 @@ export interface FailingDependency {
   readonly failure: Failed;
 }
 
+/** The extra time for a slow health check that has failed fewer than three times. A check that hangs takes even longer. */
+const slowCheckMs = 15_000;
+
 interface WrittenService {
   readonly entry: PlannedService;
   readonly service: ConfiguredService;
@@ -35,17 +38,17 @@ export function findFailingDependency(
   for (const { entry, service, health } of written) {
     const task = health.kind === "starting" ? health.bypassedTask : undefined;
     const check = task?.status.checks?.ready;
-    // A slow health check may not have had its further attempts within a monitor period.
-    if (task === undefined || check === undefined || check.output === healthRecheckFailure.output) continue;
+    if (task === undefined || check === undefined) continue;
     const hasDependent = written.some(({ entry: { dependsOn } }) => dependsOn.includes(entry.name));
     if (!hasDependent || !rollsBackOnFailure(revision, service.spec) || !changesOthers(view, deploy, entry)) continue;
-    const monitorMs = getMonitorMs(service.spec.UpdateConfig);
+    const retryMs = check.output === healthRecheckFailure.output ? slowCheckMs : 0;
+    const waitMs = getMonitorMs(service.spec.UpdateConfig) + retryMs;
     const message =
-      `the ${getUnreadyCheckName(task)} still fails after ${monitorMs / 1_000}s: ${check.output}; ` +
+      `the ${getUnreadyCheckName(task)} still fails after ${waitMs / 1_000}s: ${check.output}; ` +
       "if the application needs more time, raise deploy.update_config.monitor";
     const failure = { kind: "failed", cause: "task", message, taskId: task.id } as const;
     // A new leader resets `stepAt`, which gives the node time to report that the check passes again.
-    return { name: entry.name, failsAt: Math.max(check.since, revision.stepAt) + monitorMs, failure };
+    return { name: entry.name, failsAt: Math.max(check.since, revision.stepAt) + waitMs, failure };
   }
   return undefined;
 }

@@ -57,7 +57,7 @@ test("reports a task as unready from a failed check after an early pass until it
   expect(running.at(-1)?.checks?.ready?.isPassing).toBe(false);
 });
 
-test("confirms the monitor period of an update only after a slow recheck has passed", async () => {
+test("does not confirm the monitor period of an update if a slow recheck fails", async () => {
   const { engine, harness } = await start([], { monitorMs: 2_000 });
   engine.isHealthCheckPassing = true;
   await harness.untilState("t1", "running");
@@ -67,6 +67,14 @@ test("confirms the monitor period of an update only after a slow recheck has pas
   result.resolve(false);
   await until("the failure", () => harness.leader.lastOf("t1")?.checks !== undefined);
   expect(harness.leader.reports.filter(({ state, isMonitored }) => state === "running" && !isMonitored)).toEqual([]);
+  await until("the recovery", () => harness.leader.lastOf("t1")?.checks === undefined);
+  expect(harness.leader.lastOf("t1")?.isMonitored).toBe(true);
+});
+
+test("confirms the monitor period of an update while the check passes", async () => {
+  const { engine, harness } = await start([], { monitorMs: 500 });
+  engine.isHealthCheckPassing = true;
+  await harness.untilState("t1", "running");
   await until("the confirmation", () => harness.leader.lastOf("t1")?.isMonitored === undefined);
-  expect(harness.leader.lastOf("t1")?.checks).toBeUndefined();
+  expect(harness.leader.reports.find(({ state }) => state === "running")?.isMonitored).toBe(true);
 });
