@@ -58,9 +58,36 @@ describe.each([
   test("returns to the proven version if a second update during the monitor period fails", () => {
     const { play, report, getState, listLive, listBackends } = startUpdate("");
     play("wait 2000", "update web image=web:3");
-    expect([listLive(), listBackends()]).toEqual([["web:1", "web:3"], ["web:1"]]);
+    expect([listLive(), listBackends()]).toEqual([["web:1", "web:2", "web:3"], ["web:2"]]);
     report("web:3", { state: "failed", exitCode: 1 });
     expect([getState(), listLive()]).toEqual(["rollback_completed", ["web:1"]]);
+  });
+
+  test("never sends traffic back to an older version during several updates in the monitor period", () => {
+    const { play, report, getState, listLive, listBackends } = startUpdate("");
+    play("wait 1000", "update web image=web:3", "wait 1000", "update web image=web:4");
+    expect([listLive(), listBackends()]).toEqual([["web:1", "web:2", "web:4"], ["web:2"]]);
+    report("web:4", { isMonitored: true });
+    expect(listBackends()).toEqual(["web:4"]);
+    play("wait 5000");
+    report("web:4", {});
+    expect([getState(), listLive()]).toEqual(["completed", ["web:4"]]);
+  });
+
+  test("uses the proven version if the task of the first update crashes during a second update", () => {
+    const { play, report, listLive, listBackends } = startUpdate("");
+    play("wait 2000", "update web image=web:3");
+    report("web:2", { state: "failed", exitCode: 1 });
+    expect([listLive(), listBackends()]).toEqual([["web:1", "web:3"], ["web:1"]]);
+  });
+
+  test("stops only the task that stands by if a second update has no room for a third task", () => {
+    const { play, report, listLive, listBackends } = startUpdate("constraint=node.hostname==w1 cpus=2");
+    play("wait 2000", "update web image=web:3", "report web.1a=shutdown");
+    report("web:3", { state: "ready" });
+    expect([listLive(), listBackends()]).toEqual([["web:2", "web:3"], ["web:2"]]);
+    report("web:3", { isMonitored: true });
+    expect(listBackends()).toEqual(["web:3"]);
   });
 
   test("gives the traffic back to the old task if the node of the new task goes down", () => {

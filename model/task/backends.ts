@@ -46,13 +46,17 @@ function selectReadyTasks(service: Service, tasks: readonly Task[]): readonly Ta
   return ready.length > 0 ? ready : listUnreplacedTasks(tasks).filter((task) => !withholdsTraffic(task.status.checks));
 }
 
-/** An old task beside a healthy task of the current spec only stands by for a rollback, so that clients see one version. */
+/** An old task beside a healthy task of a later spec only stands by for a rollback, so that clients see one version. */
 function withoutStandbyTasks({ specVersion }: Service, tasks: readonly Task[]): readonly Task[] {
   const isOld = (task: Task): boolean => isReplica(task) && task.specVersion !== specVersion;
   if (!tasks.some(isOld)) return tasks;
-  const current = tasks.filter((task) => isReplica(task) && !isOld(task) && task.status.closedPorts === undefined);
-  const updatedSlots = new Set(current.map(getSlot));
-  return tasks.filter((task) => !isOld(task) || !updatedSlots.has(getSlot(task)));
+  const slots = Map.groupBy(
+    tasks.filter((task) => isReplica(task) && task.status.closedPorts === undefined),
+    getSlot,
+  );
+  const isReplacedBy = (task: Task, other: Task): boolean =>
+    !isOld(other) || (other.specVersion !== task.specVersion && compareByAge(task, other) < 0);
+  return tasks.filter((task) => !isOld(task) || !slots.get(getSlot(task))?.some((other) => isReplacedBy(task, other)));
 }
 
 /** Whether only the primary may receive the service's traffic, so that connections to the other tasks are reset. */

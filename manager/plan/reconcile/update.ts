@@ -222,6 +222,9 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   const survivor =
     [isAvailable, isUp, hasRunningState].flatMap((is) => upToDateTasks.filter(is))[0] ?? upToDateTasks[0];
   if (survivor === undefined) return setDesiredStates(findSupersededSuccessors(old), "shutdown");
+  // After a superseded update, the task that stands by is the first to make room.
+  const standbyTasks = lacksRoom(survivor) ? old.filter(isAvailable).slice(0, -1) : [];
+  if (standbyTasks.length > 0) return setDesiredStates(standbyTasks, "shutdown");
   const config = getUpdateConfig({ service, view }, service.updateStatus);
   const isInTheWay = (task: Task): boolean =>
     blocksSchedulingOf(task, survivor) ||
@@ -302,9 +305,12 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
   }
   const { retryAt, restart } = getRetry(slot, keep, service);
   if (retryAt > now) return { actions: [], wakeAt: retryAt };
+  // That new task keeps its traffic, because its dependents may already need its version.
+  const serving = isStartFirst ? activeTasks.findLast((task) => isUp(task) && !failsReadyCheck(task)) : undefined;
+  const isKept = (task: Task): boolean => task === keep || (task === serving && task.specVersion !== keep.specVersion);
   // Stop an old task that has no node. Such a task serves no traffic, and could be scheduled onto the node that its
   // successor needs.
-  const obsoleteTasks = live.filter((task) => task !== keep || !isAssigned(task));
+  const obsoleteTasks = live.filter((task) => !isKept(task) || !isAssigned(task));
   const count = restart === undefined ? {} : { restart };
   // Stop-first: the successor is prepared while the old task runs, and only then is the old task stopped.
   const next = isStartFirst
