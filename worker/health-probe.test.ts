@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { getMonitorEnd, getRecheckFailure, getRecheckTime, recordProbe } from "./health-probe.ts";
+import { getMonitorEnd, getRecheckFailure, getRecheckTime, recordProbe, restoreProbe } from "./health-probe.ts";
 
 /** Lists the seconds at which a passing check runs again, if the engine's first check passes at `healthyAt`. */
 function listRechecks(healthyAt: number, monitorMs = 5_000): readonly number[] {
@@ -64,4 +64,9 @@ test.each([
   ],
 ])("confirms a task only after its check has passed for 15 s: %s", (_, monitorMs, fails, reports) => {
   expect(listReports(fails, monitorMs)).toEqual(reports);
+});
+
+test("confirms a task 15 s after a restart of skeind, because earlier failures are unknown", () => {
+  const healthProbe = restoreProbe({ state: "running", isMonitored: true }, 1_000);
+  expect(getMonitorEnd({ item: { monitorMs: 5_000 }, runningAt: 1_000, healthProbe })).toBe(16_000);
 });

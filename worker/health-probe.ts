@@ -4,6 +4,7 @@ import type { TaskItem } from "../model/task/assignment.ts";
 import { type CheckResult, healthRecheckFailure, repeatedRecheckFailure } from "../model/task/checks.ts";
 import type { AwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
+import type { LocalReport } from "./local-restart.ts";
 
 /*
  * The engine runs the first health check only after a full interval, which is 30 seconds by default. The worker runs the
@@ -37,6 +38,18 @@ export function recordProbe(
   if (hasPassed) return { at, hasPassed, ...(last && { failures: { recoveredAt: at, ...last } }) };
   const isFlapping = last !== undefined && (last.isFlapping || last.recoveredAt !== undefined);
   return { at, hasPassed, failures: { count: (last?.count ?? 0) + 1, isFlapping } };
+}
+
+/**
+ * Returns the `healthProbe` of an unconfirmed task after a restart of skeind. The saved report lacks the failures from
+ * which the check has recovered, so the task must pass for as long as after a failure.
+ */
+export function restoreProbe(report: LocalReport, at: MonotonicTime): HealthProbe {
+  const output = report.checks?.ready?.output;
+  const count =
+    output === repeatedRecheckFailure.output ? repeatedFailures : output === healthRecheckFailure.output ? 1 : 0;
+  const hasPassed = count === 0;
+  return { at, hasPassed, failures: { count, isFlapping: !hasPassed, ...(hasPassed && { recoveredAt: at }) } };
 }
 
 const probeDelayMs = { first: 250, max: 5_000 } as const;

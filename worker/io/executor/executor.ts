@@ -14,7 +14,7 @@ import { hasDataMounts } from "../../../model/volume/data-mount.ts";
 import type { AwaitedPorts } from "../../awaited-ports.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { respondsToPing } from "../../engine/engine.ts";
-import { getProbePorts, recordProbe } from "../../health-probe.ts";
+import { getProbePorts, recordProbe, restoreProbe } from "../../health-probe.ts";
 import { listNewHostPorts } from "../../host-ports.ts";
 import { addRestart, isSameReplica, type LocalReport, mustWaitForRestarted } from "../../local-restart.ts";
 import { withClosingTime } from "../../route-readiness.ts";
@@ -216,6 +216,8 @@ export class Executor {
     const now = this.#options.clock.monotonic();
     // A task that was running before this process started is watched again only if its update still waits for it.
     const isWatched = record.context.report?.state === "starting" || report.isMonitored === true;
+    if (report.state === "running" && isWatched && record.context.report === undefined)
+      record.update({ healthProbe: restoreProbe(report, now) });
     if (report.state === "running" && isWatched) record.update({ runningAt: record.context.runningAt ?? now });
     record.update({ report, reportedAt: now });
     if (report.awaitsResume === true) record.markRestarted();

@@ -15,8 +15,8 @@ async function start(ports: TaskItem["ports"], fields: Partial<TaskItem> = {}) {
   const openPorts = vi.fn(() => [{ address: "127.0.0.1", port: 5432 }]);
   harness.openPorts = openPorts;
   harness.leader.assign({ ...taskWith("t1", { Healthcheck: { Test: ["CMD", "true"] } }), ports, ...fields });
-  await harness.start();
   return {
+    worker: await harness.start(),
     engine,
     harness,
     openPorts,
@@ -77,4 +77,18 @@ test("confirms the monitor period of an update while the check passes", async ()
   await harness.untilState("t1", "running");
   await until("the confirmation", () => harness.leader.lastOf("t1")?.isMonitored === undefined);
   expect(harness.leader.reports.find(({ state }) => state === "running")?.isMonitored).toBe(true);
+});
+
+test("keeps reporting a failed recheck after a restart, even if the next check passes", async () => {
+  const { engine, harness, worker, countChecks } = await start([], { monitorMs: 2_000 });
+  engine.isHealthCheckPassing = true;
+  await harness.untilState("t1", "running");
+  engine.isHealthCheckPassing = false;
+  await until("the failure", () => harness.leader.lastOf("t1")?.checks !== undefined);
+  await worker.stop();
+  engine.isHealthCheckPassing = true;
+  const checks = countChecks();
+  await harness.start();
+  await until("two more checks", () => countChecks() >= checks + 2 || !harness.leader.lastOf("t1")?.checks);
+  expect(harness.leader.lastOf("t1")).toMatchObject({ isMonitored: true, checks: { ready: { isPassing: false } } });
 });
