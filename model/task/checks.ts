@@ -54,7 +54,7 @@ export function withholdsTraffic(checks: CheckResults | undefined): boolean {
 /** A worker reports a health check that fails after its first success in place of the `ready` check. */
 export const healthRecheckFailure: CheckResult = {
   isPassing: false,
-  output: "it passed only at first",
+  output: "it passed at first, and then failed",
   keepsTraffic: true,
 };
 

@@ -68,10 +68,10 @@ test("reports a task that stays unready, and an outage if no task is ready", () 
 
 test("names the health check if that check makes a task unready", () => {
   report({ ready: healthRecheckFailure, primary: pass });
-  expect(describeUnready(getTask(1))).toBe("health check fails: it passed only at first");
+  expect(describeUnready(getTask(1))).toBe("health check fails: it passed at first, and then failed");
   expect(listProblems(60_000)).toEqual([expect.stringContaining("the health check of slot 1 on m1 fails")]);
   const { cause } = findReadyDeadline(script.world.state, getService(), [getTask(1)], []) ?? {};
-  expect(cause).toBe("the health check still fails after 1m: it passed only at first");
+  expect(cause).toBe("the health check still fails after 1m: it passed at first, and then failed");
 });
 
 test("sends traffic to a task whose health check passed only at first if no other task is healthy", () => {

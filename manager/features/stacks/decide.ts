@@ -28,6 +28,7 @@ import {
 } from "./history.ts";
 import { checkPendingService, checkWrittenService } from "./interference.ts";
 import { findEarlierWork } from "./safe-point.ts";
+import type { CheckedTarget, Target } from "./target.ts";
 
 export type Decision =
   | { readonly kind: "wait"; readonly wakeAt: Instant; readonly reason?: string }
@@ -53,13 +54,6 @@ export interface DecisionInput {
   readonly now: Instant;
   readonly getHealth: (service: ConfiguredService) => Health;
 }
-
-interface Target {
-  readonly entry: PlannedService;
-  readonly service: ConfiguredService;
-}
-
-type CheckedTarget = Target & { readonly health: Health };
 
 const defaultTimeoutMs = 600_000;
 /** How long the parts of an abandoned first revision are kept, and the result of an action on a stack without a history. */

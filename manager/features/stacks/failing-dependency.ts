@@ -1,11 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
-import type { ConfiguredService } from "../../../model/service/service.ts";
 import { type PlannedService, rollsBackOnFailure } from "../../../model/stack/stack.ts";
 import { getUnreadyCheckName, healthRecheckFailure } from "../../../model/task/checks.ts";
-import type { Failed, Health } from "../../plan/rollout/health.ts";
+import type { Failed } from "../../plan/rollout/health.ts";
 import { type Deploy, findPrevious, listDeploys, listRecordedServices } from "./history.ts";
+import type { CheckedTarget } from "./target.ts";
 
 /*
  * A dependent is updated during its dependency's monitor period. If the dependency's new task then fails its check, the
@@ -22,17 +22,11 @@ export interface FailingDependency {
 /** The extra time for a slow health check that has failed fewer than three times. A check that hangs takes even longer. */
 const slowCheckMs = 15_000;
 
-interface WrittenService {
-  readonly entry: PlannedService;
-  readonly service: ConfiguredService;
-  readonly health: Health;
-}
-
 /** Returns a service that has passed its check for its dependents, and whose old version now serves them again. */
 export function findFailingDependency(
   view: View,
   deploy: Deploy,
-  written: readonly WrittenService[],
+  written: readonly CheckedTarget[],
 ): FailingDependency | undefined {
   const { revision } = deploy;
   for (const { entry, service, health } of written) {
