@@ -13,11 +13,14 @@ export function describeCanaryPause(stack: string, { Services }: StackRevisionDe
 }
 
 /** Returns the command that leads from a failed revision to a working stack. */
-export function describeRecovery(stack: string, { Failure, Recovery }: StackRevisionDetails): string {
+export function describeRecovery(stack: string, { Kind, Failure, Recovery }: StackRevisionDetails): string {
   if (Recovery === undefined) return "";
   const { To, Keep, IsRepeat } = Recovery;
   const describeGoal = (): string => {
-    if (IsRepeat !== true) return `To restore revision ${To},`;
+    if (IsRepeat !== true)
+      return Kind === "rollback"
+        ? `To return to revision ${To}, the last successful one,`
+        : `To restore revision ${To},`;
     return Failure?.DownNodes === undefined
       ? "Deploy a file with a working version of each service, or fix the cause and"
       : `The rollback is incomplete, because ${describeDownNodes(Failure.DownNodes)}. To finish it once all nodes are ready,`;
