@@ -23,7 +23,9 @@ describe.each([
       const reports = [{ taskId, state: "running", timestamp: 0, message: "", ...fields }];
       script.world.observe({ kind: "reports", nodeId, reports });
     };
-    play("nodes w1 w2", `create web image=web:1 parallel=1 onfail=rollback order=start-first ${spec}`, "work");
+    // A published port makes start-first the default.
+    const order = spec.includes("port=") ? "" : "order=start-first ";
+    play("nodes w1 w2", `create web image=web:1 parallel=1 onfail=rollback ${order}${spec}`, "work");
     play("wait 10000", `update web image=web:2 ${change}`);
     if (spec.includes("stop-first")) {
       report("web:2", { state: "ready" });
@@ -81,13 +83,37 @@ describe.each([
     expect([listLive(), listBackends()]).toEqual([["web:1", "web:3"], ["web:1"]]);
   });
 
-  test("stops only the task that stands by if a second update has no room for a third task", () => {
-    const { play, report, listLive, listBackends } = startUpdate("constraint=node.hostname==w1 cpus=2");
-    play("wait 2000", "update web image=web:3", "report web.1a=shutdown");
-    report("web:3", { state: "ready" });
-    expect([listLive(), listBackends()]).toEqual([["web:2", "web:3"], ["web:2"]]);
-    report("web:3", { isMonitored: true });
-    expect(listBackends()).toEqual(["web:3"]);
+  describe.each(["cpus=2", "max=2", "cpus=2 port=80:80", "max=2 port=80:80"])("with room for two tasks: %s", (spec) => {
+    test.each(["stands by", "is stopping"])("keeps serving in a second update while the oldest task %s", (phase) => {
+      const { play, report, getState, listLive, listBackends } = startUpdate(`constraint=node.hostname==w1 ${spec}`);
+      if (phase === "is stopping") {
+        play("wait 5000");
+        report("web:2", {});
+      }
+      play("wait 2000", "update web image=web:3");
+      report("web:3", { state: "ready" });
+      play("wait 3000", "report web.1a=shutdown");
+      report("web:3", { state: "starting" });
+      expect([listLive(), listBackends()]).toEqual([["web:2", "web:3"], ["web:2"]]);
+      report("web:3", {});
+      play("wait 5000", "work");
+      expect([getState(), listLive()]).toEqual(["completed", ["web:3"]]);
+    });
+  });
+
+  test("keeps serving with room for two tasks if an update replaces a version that is still starting", () => {
+    const { play, report, listLive, listBackends } = startUpdate("constraint=node.hostname==w1 cpus=2 port=80:80");
+    play("work", "wait 5000", "work", "update web image=web:3");
+    report("web:3", { state: "starting" });
+    play("wait 2000", "update web image=web:4");
+    report("web:4", { state: "ready" });
+    expect([listLive(), listBackends()]).toEqual([["web:2", "web:4"], ["web:2"]]);
+  });
+
+  test("keeps the traffic on the new task while the node of both tasks is down", () => {
+    const { play, listBackends } = startUpdate("constraint=node.hostname==w1");
+    play("kill w1", "wait 5000");
+    expect(listBackends()).toEqual(["web:2"]);
   });
 
   test("gives the traffic back to the old task if the node of the new task goes down", () => {

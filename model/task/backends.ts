@@ -40,10 +40,11 @@ export function selectBackends(service: Service, tasks: readonly Task[]): readon
  */
 function selectReadyTasks(service: Service, tasks: readonly Task[]): readonly Task[] {
   const ready = tasks.filter(isBackend);
+  const candidates =
+    ready.length > 0 ? ready : listUnreplacedTasks(tasks).filter((task) => !withholdsTraffic(task.status.checks));
   // One failed health check must not take the last tasks of a service offline.
-  const healthy = ready.filter((task) => !failsHealthRecheck(task));
-  if (healthy.length > 0) return withoutStandbyTasks(service, healthy);
-  return ready.length > 0 ? ready : listUnreplacedTasks(tasks).filter((task) => !withholdsTraffic(task.status.checks));
+  const healthy = candidates.filter((task) => !failsHealthRecheck(task));
+  return healthy.length > 0 ? withoutStandbyTasks(service, healthy) : candidates;
 }
 
 /** An old task beside a healthy task of a later spec only stands by for a rollback, so that clients see one version. */

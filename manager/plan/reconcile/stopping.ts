@@ -31,6 +31,12 @@ export function isStopping(task: Task): boolean {
   return !isDesiredAlive(task) && mayBeRunning(task);
 }
 
+/** Whether the task is stopping, and its node can be expected to report the termination. */
+export function isAboutToStop(task: Task, context: ServiceContext, now: Instant): boolean {
+  if (!isStopping(task) || task.nodeId === undefined) return false;
+  return context.view.node(task.nodeId)?.status.state === "ready" && getPresumedStopTime(task, context) > now;
+}
+
 /**
  * Returns the time at which a successor may start without a report that this task has terminated. Returns `never` if
  * the successor must wait for the report. A successor that is pinned to the node with the volume data (`homeId`) always

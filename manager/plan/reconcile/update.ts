@@ -7,6 +7,7 @@ import { listOperations } from "../../../model/operation/operation.ts";
 import { findConflict, getBlocker } from "../../../model/operation/overlap.ts";
 import { getProvenAt, getStableAt } from "../../../model/service/crash-loop.ts";
 import { getMonitorMs } from "../../../model/service/monitor-period.ts";
+import { mountsData } from "../../../model/service/mount-kind.ts";
 import type { ConfiguredService, UpdateStatus } from "../../../model/service/service.ts";
 import type { UpdateConfig } from "../../../model/service/spec.ts";
 import { describeTaskFailure } from "../../../model/service/update-failure.ts";
@@ -44,6 +45,7 @@ import { findLateCrash } from "./late-crash.ts";
 import { isCompletedOneShot, isOneShotRun } from "./one-shot.ts";
 import { isOutdated } from "./outdated.ts";
 import { wasRetried } from "./start-retry.ts";
+import { isAboutToStop } from "./stopping.ts";
 import { findReadyDeadline } from "./unready.ts";
 import { getOwnUpdateConfig, getUpdateConfig } from "./update-config.ts";
 import { createRepairClock, findPrimarySlot, hasOtherOldTasks, isReachable, sortForUpdate } from "./update-order.ts";
@@ -215,7 +217,7 @@ function postponePrimary(slot: Slot, input: UpdateInput): readonly Action[] | un
  * the new task is ready. Rolling back a forced restart or a placement change can leave several tasks that match the
  * current spec. In that case the oldest running task is kept.
  */
-function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: UpdateInput): readonly Action[] {
+function stopReplacedTasks(slot: Slot, { service, view, now, disruptionBudget }: UpdateInput): readonly Action[] {
   const live = slot.wanted.filter(isLive);
   const old = live.filter((task) => isOutdated(task, service, view));
   const upToDateTasks = live.filter((task) => !old.includes(task));
@@ -229,7 +231,11 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   const isInTheWay = (task: Task): boolean =>
     blocksSchedulingOf(task, survivor) ||
     (isAssigned(task) && lacksRoom(survivor) && !insistsOnStartFirst(service.spec, getOwnUpdateConfig(service)));
-  const obstacle = getServiceSettings(service.spec).requiresAllReplicas ? undefined : old.find(isInTheWay);
+  // A task that is already stopping frees its room without an outage.
+  const stopping = slot.tasks.filter((task) => isAboutToStop(task, { service, view }, now));
+  const obstacle = getServiceSettings(service.spec).requiresAllReplicas
+    ? undefined
+    : [...stopping, ...old].find(isInTheWay);
   if (obstacle !== undefined) {
     const { restart } = survivor;
     const count = restart === undefined ? {} : { restart };
@@ -241,10 +247,10 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
   const surplusTasks = findSurplusTasks(upToDateTasks, survivor);
   const mayStop = (task: Task): boolean => {
     if (canTakeOver(survivor, task)) return true;
-    // Check the successor's desired state rather than the update order, because the order may have changed since the
-    // successor was created. Otherwise a successor that waits for the old task to stop would wait forever.
-    if (survivor.desiredState === "ready") return canStopPredecessor(survivor, task, view);
-    return config.Order !== "start-first";
+    if (survivor.desiredState !== "ready") return config.Order !== "start-first";
+    // A successor can wait even in the start-first order: for room, for its data, or because the order has changed.
+    const isAwaited = config.Order !== "start-first" || task.id === survivor.startAfterTask || mountsData(task.spec);
+    return isAwaited && canStopPredecessor(survivor, task, view);
   };
   const done = [...old.filter(mayStop), ...surplusTasks];
   return setDesiredStates(
