@@ -93,7 +93,10 @@ function findRecord(
 ): { readonly record: Deploy | undefined; readonly abandoned: readonly PlannedService[] } {
   if (hasSucceeded(last)) return { record: last, abandoned: [] };
   const [{ revision, plan }, previous] = [last, findPrevious(last, deploys)];
-  const changes = plan.services.filter(({ effect }) => effect !== "keep");
+  const changes = listChanges(last);
+  // The latest revision keeps the specs that the superseded revisions before it have written.
+  const earlier = deploys.slice(0, -1);
+  const superseded = earlier.slice(earlier.findLastIndex((deploy) => deploy.revision.state !== "superseded") + 1);
   const isUnfinished = revision.finishedAt === undefined;
   const target = deploys.find((deploy) => deploy.revision.number === revision.rollbackTo && hasSucceeded(deploy));
   // A deploy that interrupts a rollback must not return to the version that a user was leaving.
@@ -107,8 +110,12 @@ function findRecord(
     };
   }
   // A repeated rollback changes nothing, but the services still have the specs of its first attempt.
-  const abandoned = revision.kind === "rollback" ? plan.services : changes;
+  const abandoned = [...superseded.flatMap(listChanges), ...(revision.kind === "rollback" ? plan.services : changes)];
   return { record: previous, abandoned: isUnfinished || isRollback ? abandoned : [] };
+}
+
+function listChanges({ plan }: Deploy): readonly PlannedService[] {
+  return plan.services.filter(({ effect }) => effect !== "keep");
 }
 
 export function listBaselineSpecs(view: View, { kept, adopted }: Baseline): readonly ServiceSpec[] {

@@ -53,6 +53,23 @@ describe("order", () => {
     expect(cluster.runningImages).toEqual(["api:2", "web:2", "worker:2"]);
   });
 
+  test("rolls back to the last success after several superseded deploys", async () => {
+    const file = (api: string, web: number) => ({
+      api: `image=api:${api} order=start-first parallel=1`,
+      web: `image=web:${web} order=start-first parallel=1 after=api`,
+    });
+    await cluster.deploy(file("1", 1));
+    await cluster.admin.deploy(file("2", 2));
+    await cluster.wait(2);
+    await cluster.admin.deploy(file("hang", 2));
+    await cluster.wait(10);
+    await cluster.deploy(file("bad", 2), { Atomic: undefined });
+    expect([cluster.states, cluster.runningImages]).toEqual([
+      ["succeeded", "superseded", "superseded", "failed", "succeeded"],
+      ["api:1", "web:1"],
+    ]);
+  });
+
   describe("when the traffic of a dependency returns to its old task", () => {
     /** Deploys the tags of api, mid and web, and lets the check of the last new api task fail. */
     async function failRecheck(deploys: readonly string[], { options = "", result = repeatedRecheckFailure } = {}) {
