@@ -44,6 +44,7 @@ import { findKeptReplica, getOverlapEnd } from "./last-replica.ts";
 import { findLateCrash } from "./late-crash.ts";
 import { isCompletedOneShot, isOneShotRun } from "./one-shot.ts";
 import { isOutdated } from "./outdated.ts";
+import { getRoomWait } from "./room.ts";
 import { wasRetried } from "./start-retry.ts";
 import { isAboutToStop } from "./stopping.ts";
 import { findReadyDeadline } from "./unready.ts";
@@ -84,7 +85,9 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
       (slot === primary ? postponePrimary(slot, input) : undefined) ?? stopReplacedTasks(slot, input),
     ]),
   );
-  const stopped = { actions: [...handovers.values()].flat(), wakeAt: isOverlapping ? overlapEnd : never };
+  const waits = [overlapEnd, ...slotsWithMultipleTasks.map((slot) => getRoomWait(slot, input))];
+  const wakeAt = getMinimum(waits.filter((at) => at > input.now));
+  const stopped = { actions: [...handovers.values()].flat(), wakeAt };
   const state = service.updateStatus?.state;
   if (state === "paused" || state === "rollback_paused") return stopped;
   const crashed = findLateCrash(input.slots, input);
@@ -217,7 +220,8 @@ function postponePrimary(slot: Slot, input: UpdateInput): readonly Action[] | un
  * the new task is ready. Rolling back a forced restart or a placement change can leave several tasks that match the
  * current spec. In that case the oldest running task is kept.
  */
-function stopReplacedTasks(slot: Slot, { service, view, now, disruptionBudget }: UpdateInput): readonly Action[] {
+function stopReplacedTasks(slot: Slot, input: UpdateInput): readonly Action[] {
+  const { service, view, now, disruptionBudget } = input;
   const live = slot.wanted.filter(isLive);
   const old = live.filter((task) => isOutdated(task, service, view));
   const upToDateTasks = live.filter((task) => !old.includes(task));
@@ -235,7 +239,7 @@ function stopReplacedTasks(slot: Slot, { service, view, now, disruptionBudget }:
   const stopping = slot.tasks.filter((task) => isAboutToStop(task, { service, view }, now));
   const obstacle = getServiceSettings(service.spec).requiresAllReplicas
     ? undefined
-    : [...stopping, ...old].find(isInTheWay);
+    : [...stopping, ...(getRoomWait(slot, input) > now ? [] : old)].find(isInTheWay);
   if (obstacle !== undefined) {
     const { restart } = survivor;
     const count = restart === undefined ? {} : { restart };
@@ -312,8 +316,11 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
   const { retryAt, restart } = getRetry(slot, keep, service);
   if (retryAt > now) return { actions: [], wakeAt: retryAt };
   // That new task keeps its traffic, because its dependents may already need its version.
-  const serving = isStartFirst ? activeTasks.findLast((task) => isUp(task) && !failsReadyCheck(task)) : undefined;
-  const isKept = (task: Task): boolean => task === keep || (task === serving && task.specVersion !== keep.specVersion);
+  // So does a task on a down node that nothing has replaced yet, because only skeind may have stopped.
+  const serves = (task: Task): boolean => isUp(task) && !failsReadyCheck(task);
+  const serving = isStartFirst ? (activeTasks.findLast(serves) ?? live.findLast(serves)) : undefined;
+  const isKept = (task: Task): boolean =>
+    task === keep || (task === serving && (task.specVersion !== keep.specVersion || !isUp(keep)));
   // Stop an old task that has no node. Such a task serves no traffic, and could be scheduled onto the node that its
   // successor needs.
   const obsoleteTasks = live.filter((task) => !isKept(task) || !isAssigned(task));
