@@ -94,8 +94,9 @@ function findRecord(
   if (hasSucceeded(last)) return { record: last, abandoned: [] };
   const [{ revision, plan }, previous] = [last, findPrevious(last, deploys)];
   const changes = listChanges(last);
-  // The latest revision keeps the specs that the superseded revisions before it have written.
+  // The services may still have the specs of the revisions that the latest one has superseded or is undoing.
   const earlier = deploys.slice(0, -1);
+  const unsuccessful = earlier.slice(earlier.findLastIndex(hasSucceeded) + 1);
   const superseded = earlier.slice(earlier.findLastIndex((deploy) => deploy.revision.state !== "superseded") + 1);
   const isUnfinished = revision.finishedAt === undefined;
   const target = deploys.find((deploy) => deploy.revision.number === revision.rollbackTo && hasSucceeded(deploy));
@@ -104,10 +105,8 @@ function findRecord(
     const names = new Set(
       [...changes, ...plan.steps.flatMap((step) => (step.kind === "remove" ? [step] : []))].map(({ name }) => name),
     );
-    return {
-      record: target,
-      abandoned: (previous ? listRecordedServices(previous.plan) : []).filter(({ name }) => names.has(name)),
-    };
+    const left = [...(previous ? listRecordedServices(previous.plan) : []), ...unsuccessful.flatMap(listChanges)];
+    return { record: target, abandoned: left.filter(({ name }) => names.has(name)) };
   }
   // A repeated rollback changes nothing, but the services still have the specs of its first attempt.
   const abandoned = [...superseded.flatMap(listChanges), ...(revision.kind === "rollback" ? plan.services : changes)];

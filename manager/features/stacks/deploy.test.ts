@@ -70,6 +70,21 @@ describe("order", () => {
     ]);
   });
 
+  test("does not return to a superseded version if a deploy interrupts the rollback", async () => {
+    const file = (api: string, web: number) => ({
+      api: `image=api:${api} parallel=1`,
+      web: `image=web:${web} parallel=1 after=api`,
+    });
+    await cluster.deploy(file("1", 1));
+    await cluster.admin.deploy(file("2", 2));
+    await cluster.wait(2);
+    await cluster.admin.deploy(file("hang", 2));
+    await cluster.wait(10);
+    await cluster.admin.rollBack();
+    await cluster.deploy(file("bad", 3), { Atomic: undefined });
+    expect(cluster.runningImages).toEqual(["api:1", "web:1"]);
+  });
+
   describe("when the traffic of a dependency returns to its old task", () => {
     /** Deploys the tags of api, mid and web, and lets the check of the last new api task fail. */
     async function failRecheck(deploys: readonly string[], { options = "", result = repeatedRecheckFailure } = {}) {
