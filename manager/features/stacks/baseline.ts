@@ -14,6 +14,7 @@ import {
   findStackService,
   getSpec,
   hasSucceeded,
+  listChanges,
   listDeploys,
   listRecordedServices,
   listServices,
@@ -111,10 +112,6 @@ function findRecord(
   // A repeated rollback changes nothing, but the services still have the specs of its first attempt.
   const abandoned = [...superseded.flatMap(listChanges), ...(revision.kind === "rollback" ? plan.services : changes)];
   return { record: previous, abandoned: isUnfinished || isRollback ? abandoned : [] };
-}
-
-function listChanges({ plan }: Deploy): readonly PlannedService[] {
-  return plan.services.filter(({ effect }) => effect !== "keep");
 }
 
 export function listBaselineSpecs(view: View, { kept, adopted }: Baseline): readonly ServiceSpec[] {

@@ -22,6 +22,7 @@ import {
   findStackService,
   getDeploy,
   hasSucceeded,
+  listChanges,
   listDeploys,
   listRecordedServices,
   listWrittenNames,
@@ -88,9 +89,8 @@ function findAbandonedCanaries(deploy: Deploy, view: View): Decision | undefined
   const { stack, plan, revision } = deploy;
   if (hasSucceeded(deploy)) return undefined;
   const written = listWrittenNames(deploy);
-  const changed = plan.services.filter(({ effect }) => effect !== "keep");
   // After its own timeout, the last service of a revision can still complete that revision.
-  const isComplete = changed.every(({ name }) => written.has(name));
+  const isComplete = listChanges(deploy).every(({ name }) => written.has(name));
   const services = plan.services.flatMap((entry) => {
     const service = written.has(entry.name) ? findStackService(view, stack, entry.name) : undefined;
     if (service === undefined || !isHeld(service) || (isComplete && revision.failure?.Service === entry.name))

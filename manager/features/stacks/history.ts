@@ -62,6 +62,10 @@ export function findOrigin(deploy: Deploy, deploys: readonly Deploy[]): Deploy |
   return earlier && findOrigin(earlier, deploys);
 }
 
+export function listChanges({ plan }: Deploy): readonly PlannedService[] {
+  return plan.services.filter(({ effect }) => effect !== "keep");
+}
+
 export function hasSameSpecs(left: readonly PlannedService[], right: readonly PlannedService[]): boolean {
   const ids = new Set(left.map(({ specId }) => specId));
   return left.length === right.length && right.every(({ specId }) => ids.has(specId));

@@ -7,7 +7,6 @@ import { type Action, type StartAction, setDesiredStates } from "./action.ts";
 import { blocksSchedulingOf, canStopPredecessor, lacksRoom } from "./handover.ts";
 import type { ReconcileContext } from "./loss.ts";
 import { isOutdated } from "./outdated.ts";
-import { getRoomWait } from "./room.ts";
 import { isAboutToStop } from "./stopping.ts";
 import { getOwnUpdateConfig, getUpdateConfig } from "./update-config.ts";
 
@@ -16,8 +15,11 @@ import { getOwnUpdateConfig, getUpdateConfig } from "./update-config.ts";
  * the new task is ready. Rolling back a forced restart or a placement change can leave several tasks that match the
  * current spec. In that case the oldest running task is kept.
  */
-export function stopReplacedTasks(slot: Slot, input: Omit<ReconcileContext, "clusterIndex">): readonly Action[] {
-  const { service, view, now, disruptionBudget } = input;
+export function stopReplacedTasks(
+  slot: Slot,
+  { service, view, now, disruptionBudget }: Omit<ReconcileContext, "clusterIndex">,
+  awaitsRoom: boolean,
+): readonly Action[] {
   const live = slot.wanted.filter(isLive);
   const old = live.filter((task) => isOutdated(task, service, view));
   const upToDateTasks = live.filter((task) => !old.includes(task));
@@ -35,7 +37,7 @@ export function stopReplacedTasks(slot: Slot, input: Omit<ReconcileContext, "clu
   const stopping = slot.tasks.filter((task) => isAboutToStop(task, { service, view }, now));
   const obstacle = getServiceSettings(service.spec).requiresAllReplicas
     ? undefined
-    : [...stopping, ...(getRoomWait(slot, input) > now ? [] : old)].find(isInTheWay);
+    : [...stopping, ...(awaitsRoom ? [] : old)].find(isInTheWay);
   if (obstacle !== undefined) {
     const { restart } = survivor;
     const count = restart === undefined ? {} : { restart };

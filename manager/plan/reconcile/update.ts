@@ -68,14 +68,15 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   // Only slots with several tasks can have both an old task to stop and a new task to take over.
   const slotsWithMultipleTasks = isOverlapping ? [] : steady.filter(({ wanted }) => wanted.length > 1);
   const primary = findPrimarySlot(input.slots);
+  const roomWaits = new Map(slotsWithMultipleTasks.map((slot) => [slot, getRoomWait(slot, input)]));
   const handovers = new Map(
-    slotsWithMultipleTasks.map((slot) => [
+    [...roomWaits].map(([slot, until]) => [
       slot,
-      (slot === primary ? postponePrimary(slot, input) : undefined) ?? stopReplacedTasks(slot, input),
+      (slot === primary ? postponePrimary(slot, input) : undefined) ??
+        stopReplacedTasks(slot, input, until > input.now),
     ]),
   );
-  const waits = [overlapEnd, ...slotsWithMultipleTasks.map((slot) => getRoomWait(slot, input))];
-  const wakeAt = getMinimum(waits.filter((at) => at > input.now));
+  const wakeAt = getMinimum([overlapEnd, ...roomWaits.values()].filter((at) => at > input.now));
   const stopped = { actions: [...handovers.values()].flat(), wakeAt };
   const state = service.updateStatus?.state;
   if (state === "paused" || state === "rollback_paused") return stopped;
@@ -226,7 +227,7 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
   }
   const { retryAt, restart } = getRetry(slot, keep, service);
   if (retryAt > now) return { actions: [], wakeAt: retryAt };
-  // That new task keeps its traffic, because its dependents may already need its version.
+  // The task of a superseded update keeps its traffic, because its dependents may already need its version.
   // So does a task on a down node that nothing has replaced yet, because only skeind may have stopped.
   const serves = (task: Task): boolean => isUp(task) && !failsReadyCheck(task);
   const serving = isStartFirst ? (activeTasks.findLast(serves) ?? live.findLast(serves)) : undefined;
