@@ -11,6 +11,7 @@ import { isImmediateDrain, type Node } from "../../model/node/node.ts";
 import { findBlocker } from "../../model/operation/overlap.ts";
 import { getRequestedService, getServingService } from "../../model/release/hold.ts";
 import { type ConfiguredService, getMode, type Service } from "../../model/service/service.ts";
+import { findSlotLock } from "../../model/service/slot-lock.ts";
 import type { NodeId } from "../../model/shared/id.ts";
 import { getStorageName } from "../../model/shared/standby-storage.ts";
 import { isCommand } from "../../model/task/role.ts";
@@ -269,7 +270,9 @@ export function mayStopSlot(view: View, service: Service, { id, slot }: MoveSwit
 
 /** Whether stopping the slot leaves as many tasks running as `skein.min-available` requires. */
 export function keepsMinAvailable(view: View, service: Service, slot: number): boolean {
-  const available = [...view.tasksOfService(service.id)].filter(isAvailable);
+  // The task of a slot that was locked in this Raft entry has not been stopped yet.
+  const isKept = (task: Task): boolean => isAvailable(task) && findSlotLock(service, task.slot) === undefined;
+  const available = [...view.tasksOfService(service.id)].filter(isKept);
   const others = available.filter((task) => task.slot !== slot);
   return others.length === available.length || others.length >= getServiceSettings(service.spec).minAvailable;
 }

@@ -238,3 +238,15 @@ test("starts the successor of a container that its node restarted before a secon
   ];
   expect(await findViolation(history, { fullReconcileMaxTasks: 0 })).toBe(undefined);
 });
+
+test("keeps the majority of a grown set when the backup before its update meets a move", async () => {
+  const members = `${shards} hostname=pg-{{.Task.Slot}} skein.ready.tcp=1 skein.primary.tcp=2 skein.backup.to=offsite`;
+  const history = [
+    ...["w1", "w2", "w3"].map((name) => `join ${name}`),
+    `admin create ${members} replicas=2 skein.backup.mode=stop image=app:1`,
+    "work",
+    "availability w1 drain",
+    `admin deploy ${members} replicas=3 skein.volume-move=on`,
+  ];
+  expect(await replay(history)).toBe(undefined);
+});

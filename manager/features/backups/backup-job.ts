@@ -20,6 +20,7 @@ import { minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getNodeName } from "../../../model/node/description.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { NodeId } from "../../../model/shared/id.ts";
 import { isCommand } from "../../../model/task/role.ts";
@@ -218,7 +219,9 @@ export const tooFewTasksError = `too few other tasks are running to stop this ta
 
 /** A service that requires all of its replicas could never be backed up, so its backup mode takes precedence. */
 export function mayStopForBackup(view: View, { service, slot }: Replica): boolean {
-  return getServiceSettings(service.spec).requiresAllReplicas || keepsMinAvailable(view, service, slot);
+  // The backup before an update has the previous version, whose minimum may be lower.
+  const current = getServingService(view.service(service.id) ?? service);
+  return getServiceSettings(current.spec).requiresAllReplicas || keepsMinAvailable(view, current, slot);
 }
 
 interface NodeVolumes {

@@ -50,7 +50,9 @@ export function* reconcileReplicated(
   const evaluations = kept.map((slot) => ({ slot, evaluations: evaluateSlot(slot, input) }));
   if (disruptionBudget.isLimited) {
     disruptionBudget.deduct(surplus.flatMap(({ wanted }) => wanted));
-    const lost = evaluations.flatMap((slot) => slot.evaluations).filter(isUnavoidableLoss);
+    const lost = evaluations
+      .flatMap((slot) => slot.evaluations)
+      .filter((each) => isUnavoidableLoss(each) || findSlotLock(service, each.task.slot) !== undefined);
     disruptionBudget.deduct(lost.map(({ task }) => task));
   }
   yield;
