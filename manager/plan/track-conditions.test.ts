@@ -46,6 +46,14 @@ describe("packet loss", () => {
     expect(listRunning()).toEqual(["w2"]);
   });
 
+  test("keeps the loss widespread when a node that was down returns", () => {
+    const { play, listConditions } = startCluster();
+    play("kill w4", "describe w1 lossy=m1,w2,w3", "describe m1 lossy=w1,w2,w3");
+    play("describe w2 lossy=m1,w1", "describe w3 lossy=m1,w1", "wait 5000");
+    play("kill w1", "revive w1");
+    expect(listConditions()).toContain("w1 packet-loss widespread");
+  });
+
   test("does not keep an update of a global service away from the node", () => {
     const { play } = startCluster("global");
     expect(play("work", ...lose, "update web image=web:2 parallel=0")).toMatch(/assigned on w1/);

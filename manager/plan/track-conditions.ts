@@ -68,7 +68,8 @@ function buildCondition(
   const restartsDelay = isEscalating && conditionRules[kind].evacuates !== undefined;
   const since = previous === undefined || restartsDelay ? now : Math.min(previous.since, now);
   // A node that has lost its session too needs no further proof, and a flapping link may be down only briefly.
-  const isProven = isConfirmed && (node.status.state === "down" || previous?.state === "active");
+  const wasProven = previous?.state === "active" || (isWidespread && previous?.state === "widespread");
+  const isProven = isConfirmed && (node.status.state === "down" || wasProven);
   if (!isProven && now < since + conditionRules[kind].delayMs) return { kind, since, detail, state: "pending" };
   if (!isConfirmed) return { kind, since, detail, state: "unconfirmed" };
   return { kind, since, detail, state: isWidespread ? "widespread" : "active" };
