@@ -225,7 +225,9 @@ function checkTaskCounts(state: State, service: Service): void {
     const more = isAtMinimum ? 2 : countExtraTasks(live);
     const current = live.filter((task) => !isOutdated(task, getServingService(service), state)).length;
     const running = live.filter(({ desiredState }) => desiredState !== "ready").length;
-    const moved = live.filter((task) => replacesLiveTask(state, task, live)).length;
+    const moved = live.filter(
+      (task) => replacesLiveTask(state, task, live) || relievesDrainedNode(state, task, live),
+    ).length;
     assertInvariant(live.length <= 2 + moved + more, `${service.spec.Name} slot ${slot} has ${live.length} live tasks`);
     // A held update leaves the unfinished replacements of the previous update as they are, whatever its own order.
     const previous = isHeld(service) ? getRequestedService(service).previousSpec : undefined;
@@ -251,6 +253,13 @@ function replacesLiveTask(state: State, task: Task, live: readonly Task[]): bool
   if (task.replaces === undefined) return false;
   const previous = state.task(task.replaces.taskId);
   return previous === undefined || live.includes(previous) || replacesLiveTask(state, previous, live);
+}
+
+/** The replacement of a lost task serves as its successor if the task's node is drained by the time it returns. */
+function relievesDrainedNode(state: State, task: Task, live: readonly Task[]): boolean {
+  const isDrained = ({ nodeId }: Task): boolean =>
+    nodeId !== undefined && state.node(nodeId)?.spec.Availability === "drain";
+  return task.origin === "loss" && !isAvailable(task) && !isDrained(task) && live.some(isDrained);
 }
 
 /**

@@ -250,3 +250,9 @@ test("keeps the majority of a grown set when the backup before its update meets 
   ];
   expect(await replay(history)).toBe(undefined);
 });
+
+test("keeps a task on a node that is drained as it returns, until the replacement runs", async () => {
+  const create = "create b replicas=2 skein.ready.tcp=1 order=start-first";
+  const history = ["join w1", "join w4", create, "update b image=x:6", "work", "kill w4", "revive w4"];
+  expect(await findViolation([...history, "availability w4 drain", "busy 599122"], {})).toBe(undefined);
+});

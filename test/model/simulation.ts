@@ -537,8 +537,11 @@ export class ClusterSimulation {
    * advice in its error may lag behind.
    */
   #keepsWaiting({ table, row }: Change): boolean {
-    if (this.#storage === undefined || table !== "task" || row?.homeId === undefined) return false;
-    return [row, this.#world.state.task(row.id)].every((task) => task?.status.state === "pending" && isLive(task));
+    if (this.#storage === undefined || table !== "task" || row === undefined) return false;
+    const stored = this.#world.state.task(row.id);
+    const blocked = stored?.status.blocked;
+    const waitsForVolume = row.homeId !== undefined || (blocked?.kind === "noNode" && blocked.filters.length === 0);
+    return waitsForVolume && [row, stored].every((task) => task?.status.state === "pending" && isLive(task));
   }
 
   /** Returns false for operations on objects that do not exist. The scenario files already test such operations. */

@@ -1,3 +1,4 @@
+import { type Instant, never } from "../../../base/clock.ts";
 import { deployer, StackClient, type StackFile } from "../../../manager/features/stacks/test/client.ts";
 import type { State } from "../../../manager/store/state.ts";
 import type { Change } from "../../../model/cluster/view.ts";
@@ -8,7 +9,7 @@ import { SkeinError } from "../../../model/shared/error.ts";
 import type { StackActionKind } from "../../../model/stack/action.ts";
 import type { StackDeployResponse } from "../../../model/stack/api.ts";
 import { findUnfinishedRevision, getPlanId, type StackRevision } from "../../../model/stack/stack.ts";
-import { isRunning, type Task } from "../../../model/task/task.ts";
+import { isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import { assertInvariant } from "../invariant.ts";
 import { ClusterSimulation, type SimulationOptions } from "../simulation.ts";
 import { TakeoverSimulation } from "./takeover.ts";
@@ -217,8 +218,9 @@ class StackSimulation {
 
   /** Includes the previous spec, which the replicas of a held update still run. */
   #listVersions(): Expectation {
+    const services = [...this.#state.services()].filter(({ removedAt }) => removedAt === undefined);
     return new Map(
-      [...this.#state.services()].map((service) => [
+      services.map((service) => [
         service.spec.Name,
         listActiveSpecs(service).map(({ TaskTemplate }) => this.#getVersion(TaskTemplate)),
       ]),
@@ -234,7 +236,8 @@ class StackSimulation {
     for (const [name, versions] of this.#expected.get(number) ?? []) {
       const service = this.#state.serviceByName(name);
       if (service !== undefined && isStopped(service.spec)) continue;
-      const tasks = service ? this.#state.tasksOfService(service.id).filter(isRunning).filter(isReplica) : [];
+      const isCounted = (service?.startedAt ?? 0) >= this.#getVerificationEnd(number) ? isLive : isRunning;
+      const tasks = service ? this.#state.tasksOfService(service.id).filter(isCounted).filter(isReplica) : [];
       assertInvariant(
         tasks.length > 0 &&
           tasks.every(({ spec }) =>
@@ -243,6 +246,13 @@ class StackSimulation {
         `revision ${number} has succeeded, but ${name} does not run ${versions.join(" or ")}`,
       );
     }
+  }
+
+  /** A revision that only waits for pruned services has been verified, and a user may since have restarted the others. */
+  #getVerificationEnd(number: number): Instant {
+    const revision = findUnfinishedRevision(this.#state.stack("shop"));
+    const steps = this.#state.stackPlan(getPlanId("shop", number))?.steps.slice(0, revision?.step) ?? [];
+    return revision?.number === number && steps.some(({ kind }) => kind === "verify") ? revision.stepAt : never;
   }
 
   /** A rollback's specs are stored in the entry that starts it, so that entry shows what the rollback is going to restart. */

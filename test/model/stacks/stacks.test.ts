@@ -72,3 +72,10 @@ test("finishes an interrupted rollback when the deploy that has replaced it fail
 test("finishes a manual update that interrupts a deploy with two release commands", async () => {
   expect(await findStackViolation(generateStackOperations(new Random(78)), {})).toBeUndefined();
 });
+
+test.each([
+  ["a service is removed before an atomic deploy fails", 408],
+  ["the stack is restarted while a deploy prunes a service", 298],
+])("upholds the invariants when %s", async (_, seed) => {
+  expect(await findStackViolation(generateStackOperations(new Random(seed)), {})).toBeUndefined();
+});
