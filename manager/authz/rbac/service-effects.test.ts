@@ -117,6 +117,70 @@ test("denies both kinds of rollback to a privileged revision", () => {
   expect(() => run(ci, { kind: "rollBackService", id: getService().id, revision: 1 })).toThrow("a bind mount of /srv");
 });
 
+describe("the automatic rollback to an admin's spec", () => {
+  const backups = ["skein.backup.to=offsite", "skein.backup.command=mine"];
+  const refusal = "while a rollback could restore an admin's settings";
+  const withContainer = (spec: ServiceSpec, fields: object): ServiceSpec => ({
+    ...spec,
+    TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...fields } },
+  });
+  const privileged = (spec: ServiceSpec): ServiceSpec => withContainer(spec, { CapabilityAdd: ["CAP_SYS_ADMIN"] });
+  const settle = (): void => {
+    for (const line of ["work", "wait 60000", "work"]) script.run(line);
+  };
+
+  function createConfig(caller: Caller | undefined, Name: string, stack = "shop"): object {
+    const spec = { Name, Labels: { "com.docker.stack.namespace": stack }, Data: btoa(Name) };
+    run(caller, { kind: "createConfig", spec });
+    const ConfigID = [...script.world.state.configs()].find((row) => row.spec.Name === Name)?.id;
+    return { Configs: [{ ConfigID, ConfigName: Name, File: { Name: "/start.sh", UID: "0", GID: "0", Mode: 0o555 } }] };
+  }
+
+  test.each([
+    ["a capability", () => privileged(compose())],
+    ["another stack's config", () => withContainer(compose(), createConfig(admin, "blog_start", "blog"))],
+  ])("with %s cannot get a deployer's backup command, until the update has completed", (_, createSpec) => {
+    start(createSpec());
+    update(ci, compose());
+    script.run("work");
+    expect(() => update(ci, compose(...backups))).toThrow(refusal);
+    settle();
+    update(ci, compose(...backups));
+    expect(getService().spec.Labels["skein.backup.command"]).toBe("mine");
+  });
+
+  test("cannot get a deployer's backup command from a service without tasks", () => {
+    start(privileged(compose("replicas=0")));
+    expect(() => update(ci, compose(...backups))).toThrow(refusal);
+  });
+
+  test("cannot get a deployer's volume", () => {
+    // A database with a new volume is not rolled back at all, so this service needs another name.
+    const web = (...options: readonly string[]): ServiceSpec => ({ ...compose(...options), Name: "shop_web" });
+    start(privileged(web()));
+    expect(() => create(ci, web("volume+=shop_bin:/usr/local/bin"))).toThrow(refusal);
+  });
+
+  test("cannot get a deployer's config in place of a removed config", () => {
+    start(privileged(withContainer(compose(), createConfig(admin, "shop_start"))));
+    const [{ id }] = script.world.state.configs();
+    const mine = withContainer(compose(), createConfig(ci, "shop_mine"));
+    update(ci, mine);
+    settle();
+    expect(() => run(ci, { kind: "removeConfig", id })).toThrow("with an admin's settings");
+    update(ci, withContainer(mine, { Image: "web:2" }));
+    settle();
+    run(ci, { kind: "removeConfig", id });
+    expect(script.world.state.config(id)).toBeUndefined();
+  });
+
+  test("lets a deployer ship new images, and scale, with the admin's backup command", () => {
+    start(privileged(compose(...backups)));
+    for (const option of ["image=web:2", "image=web:3", "replicas=2"]) update(ci, compose(...backups, option));
+    expect(getService().spec.Mode.Replicated?.Replicas).toBe(2);
+  });
+});
+
 test("reports a hidden network as not found although the spec has another error", () => {
   script.run("create other port=80:80");
   const Labels = { "com.docker.stack.namespace": "blog" };

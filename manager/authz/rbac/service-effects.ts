@@ -12,6 +12,7 @@ import { movesVolumesOnDrain } from "../../../model/volume/move-labels.ts";
 import { notFoundError } from "./errors.ts";
 import { listReachableVolumes, requireMovableVolumes, requireOwnData } from "./own-data.ts";
 import { requireOwnLabels } from "./own-names.ts";
+import { authorizeRollbackTarget } from "./rollback-target.ts";
 import { authorizeSpecContents } from "./service-spec.ts";
 import type { ClusterViews } from "./visible-view.ts";
 import { isVisible, VisibleView } from "./visible-view.ts";
@@ -44,6 +45,7 @@ export function authorizeServiceChange(caller: Caller, { before, after }: Servic
     });
   }
   authorizeDataLabels(caller, { before, after }, rows);
+  if (previous !== undefined) authorizeRollbackTarget(caller, after, { ...rows, before: previous });
 }
 
 /** These labels never act on an older config. The release command and automatic updates use the requested config. */

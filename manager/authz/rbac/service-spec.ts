@@ -51,6 +51,13 @@ function setsLabel(before: ServiceSpec, { Labels }: ServiceSpec, labels: readonl
   return labels.some((label) => Labels[label] !== undefined && Labels[label] !== before.Labels[label]);
 }
 
+/** Whether `spec` has the same containers as `before`, and runs no new command in them. */
+export function runsSameCode(before: ServiceSpec, spec: ServiceSpec, all: View): boolean {
+  return (
+    !setsLabel(before, spec, commandLabels) && isSame(getContainerInputs(before, all), getContainerInputs(spec, all))
+  );
+}
+
 /**
  * Throws if the spec adds a reference to an object that the caller cannot see. This check must precede the validation of
  * the spec, because a validation error could reveal that the object exists, or what it contains.
@@ -71,8 +78,7 @@ export function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: S
   // image.
   const isUnchanged =
     before !== undefined &&
-    !setsLabel(before, spec, commandLabels) &&
-    isSame(getContainerInputs(before, all), getContainerInputs(spec, all)) &&
+    runsSameCode(before, spec, all) &&
     (parseFollowInterval(spec.Labels) === undefined || parseFollowInterval(before.Labels) !== undefined);
   if (!isUnchanged) requireVisibleReferences(spec, visible);
   const mountedSecretNames = isUnchanged
@@ -290,7 +296,7 @@ function requireVisibleReferences(spec: ServiceSpec, visible: View, kept?: Servi
   }
 }
 
-function listReferencedIds({ Networks = [], TaskTemplate }: ServiceSpec): readonly string[] {
+export function listReferencedIds({ Networks = [], TaskTemplate }: ServiceSpec): readonly string[] {
   const { Secrets = [], Configs = [] } = TaskTemplate.ContainerSpec;
   return [
     ...Secrets.map(({ SecretID }) => SecretID),

@@ -15,6 +15,7 @@ import { parseObjectVersion } from "../../api/http/query.ts";
 import { findConfig, findSecret } from "../../api/rows.ts";
 import { notFoundError } from "../../authz/rbac/errors.ts";
 import { requireOwnLabels, requireOwnStack } from "../../authz/rbac/own-names.ts";
+import { authorizeFileRemoval } from "../../authz/rbac/rollback-target.ts";
 import {
   changedContentError,
   createSecretOrConfig,
@@ -102,7 +103,10 @@ function defineRemove<Id extends SecretId | ConfigId>(
         respond: respondNoContent,
       },
     ],
-    access: ({ id }, caller, { visible }) => requireOwn(caller, visible, table, id),
+    access: ({ id }, caller, rows) => {
+      requireOwn(caller, rows.visible, table, id);
+      authorizeFileRemoval(caller, id, rows);
+    },
     audit: { table, action: `${table} rm` },
     apply: (draft, { id }, { now }) => {
       const secret = table === "secret" ? draft.get(table, id) : undefined;

@@ -314,6 +314,15 @@ describe("install", () => {
     expect((await node.engine.volume("logs"))?.labels).toEqual({ "com.docker.stack.namespace": "shop" });
   });
 
+  test("fails and keeps the data if a user has deleted the staging volume", async () => {
+    await node.engine.removeVolume("staging");
+    expect(await node.run(install("data"))).toMatchObject({
+      state: "failed",
+      error: expect.stringContaining("staging"),
+    });
+    expect(read("data")).toBe("old");
+  });
+
   test("changes no volume if the job times out before the swap has begun", async () => {
     const create = node.engine.createVolume.bind(node.engine);
     node.engine.createVolume = async (...args) => {
