@@ -6,11 +6,10 @@ import type { Change } from "../../model/cluster/view.ts";
 import { isIsolated } from "../../model/node/isolation.ts";
 import { findOperatedService } from "../../model/operation/operation.ts";
 import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
-import { isMember } from "../../model/service/members.ts";
 import { type ConfiguredService, getMode } from "../../model/service/service.ts";
 import { asId, type Id, type NodeId, type ServiceId } from "../../model/shared/id.ts";
 import { isUpdateStep } from "../../model/task/origin.ts";
-import { isAssigned, isSuccessor } from "../../model/task/task.ts";
+import { isAssigned, isSuccessor, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { advanceEncryption } from "../store/encryption.ts";
 import { applyActions } from "./apply-actions.ts";
@@ -110,7 +109,7 @@ export function* planPausably(draft: Draft, options: PlanOptions): Pausable<{ re
   if (dirty === "everything" || !draft.empty || due.place.length > 0) {
     yield;
     cache.schedule("place", "", (yield* placePendingTasks(draft, cycle)) ? never : options.now);
-    for (const id of [...findNewlyBlockedServices(draft), ...findRepairableSets(draft), ...listWaitingRollouts(draft)])
+    for (const id of [...findNewlyBlockedServices(draft), ...listWaitingRollouts(draft)])
       cache.schedule("service", id, options.now);
   }
   for (const { id, isSeen, rest } of serviceResults) {
@@ -122,6 +121,11 @@ export function* planPausably(draft: Draft, options: PlanOptions): Pausable<{ re
     }
   }
   errors.check();
+  // This comes last, because `reap` marks the slots as reconciled.
+  for (const task of findLatePlacements(draft, clusterIndex)) {
+    clusterIndex.knownSlotIndex(task.serviceId)?.touch(getSlot(task));
+    cache.schedule("service", task.serviceId, options.now);
+  }
   reapNetworks(draft);
   // Deleting tasks and services may have freed addresses that other tasks or services are waiting for.
   if (clusterIndex.isAddressDue) cache.schedule("place", "", options.now);
@@ -146,12 +150,17 @@ function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
   });
 }
 
-/** Returns the sets in which an outdated member has got its node in this cycle. The update replaces it at once. */
-function findRepairableSets(draft: Draft): readonly ServiceId[] {
+/**
+ * Returns the tasks that were pending until this cycle, and may now have to be replaced, because they are outdated or
+ * because their node has a condition.
+ */
+function findLatePlacements(draft: Draft, { fleet }: ClusterIndex): readonly Task[] {
   return draft.changes().flatMap(({ table, row }) => {
-    if (table !== "task" || row?.status.state !== "assigned" || !isMember(row.spec)) return [];
-    const isPlaced = draft.before("task", row.id)?.status.state !== "assigned";
-    return isPlaced && row.specVersion !== draft.service(row.serviceId)?.specVersion ? [row.serviceId] : [];
+    if (table !== "task" || row?.status.state !== "assigned" || row.nodeId === undefined) return [];
+    const before = draft.before("task", row.id);
+    if (before === undefined || isAssigned(before)) return [];
+    const isOutdated = row.specVersion !== draft.service(row.serviceId)?.specVersion;
+    return isOutdated || fleet.get(row.nodeId)?.node.conditions !== undefined ? [row] : [];
   });
 }
 

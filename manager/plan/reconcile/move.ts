@@ -94,6 +94,9 @@ function ensureSuccessor(
     );
   }
   if (evaluations.some((evaluation) => getRetryTime(evaluation) > context.now)) return createMovingResult([], wakeAt);
+  // A task whose node has just returned may still be running. Its next report decides.
+  if (evaluations.some(({ task, node }) => isLive(task) && task.away !== undefined && node?.status.state === "ready"))
+    return createMovingResult([], wakeAt);
   const live = otherTasks.filter(isLive);
   // Discard outdated successors. Also discard successors that wait for the old task to stop: with start-first, the old
   // task waits for its successor, so the two tasks would deadlock.

@@ -96,3 +96,9 @@ test.each([
 ])("upholds all invariants when %s", async (_, history) => {
   expect(await findViolation(history.split(/;\s+/), { hasStorage: true })).toBeUndefined();
 });
+
+test("keeps an old task whose node returns while the node of its replacement hangs", async () => {
+  const history = `join w1; network back; create c replicas=3 network=back; work; kill m1; work; impair w1 hang;
+    update c force order=stop-first label=skein.affinity=service==b,service!=c; heal`;
+  expect(await findViolation(history.split(/;\s+/), {})).toBeUndefined();
+});
