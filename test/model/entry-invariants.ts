@@ -7,17 +7,21 @@ import type { AppliedChange, State } from "../../manager/store/state.ts";
 import { getMinAvailable } from "../../model/labels/min-available.ts";
 import { isStopped } from "../../model/labels/stopped.ts";
 import { getUpdateOrder, startsReplacementFirst } from "../../model/labels/update-order.ts";
+import { getConditions } from "../../model/node/condition.ts";
 import { isImmediateDrain } from "../../model/node/node.ts";
 import { getRequestedService, getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
+import { findActiveRun } from "../../model/service/job-run.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { times } from "../../model/shared/limit.ts";
 import { isUpdateStep } from "../../model/task/origin.ts";
 import { isCommand } from "../../model/task/role.ts";
 import {
+  compareByAge,
   compareStates,
   isAvailable,
   isDesiredAlive,
   isLive,
+  isRunning,
   isSuccessor,
   isTerminal,
   type Task,
@@ -222,12 +226,15 @@ function checkTaskCounts(state: State, service: Service): void {
   const isAtMinimum = needed > 0 && tasks.filter(isAvailable).length <= needed;
   for (const [slot, all] of slots) {
     const live = all.filter((task) => task.away === undefined);
-    const more = isAtMinimum ? 2 : countExtraTasks(live);
+    // The last old replica stays until a new task has passed the monitor period, even if a further update has started.
+    const keepsLastReplica =
+      new Set(live.map(({ specVersion }) => specVersion)).size === 3 &&
+      live.toSorted(compareByAge).slice(0, 1).some(isRunning);
+    const more = isAtMinimum ? 2 : countExtraTasks(live) + Number(keepsLastReplica);
     const current = live.filter((task) => !isOutdated(task, getServingService(service), state)).length;
     const running = live.filter(({ desiredState }) => desiredState !== "ready").length;
-    const moved = live.filter(
-      (task) => replacesLiveTask(state, task, live) || relievesDrainedNode(state, task, live),
-    ).length;
+    const moved =
+      live.filter((task) => replacesLiveTask(state, task, live)).length || Number(relievesNode(state, live));
     assertInvariant(live.length <= 2 + moved + more, `${service.spec.Name} slot ${slot} has ${live.length} live tasks`);
     // A held update leaves the unfinished replacements of the previous update as they are, whatever its own order.
     const previous = isHeld(service) ? getRequestedService(service).previousSpec : undefined;
@@ -255,11 +262,15 @@ function replacesLiveTask(state: State, task: Task, live: readonly Task[]): bool
   return previous === undefined || live.includes(previous) || replacesLiveTask(state, previous, live);
 }
 
-/** The replacement of a lost task serves as its successor if the task's node is drained by the time it returns. */
-function relievesDrainedNode(state: State, task: Task, live: readonly Task[]): boolean {
-  const isDrained = ({ nodeId }: Task): boolean =>
-    nodeId !== undefined && state.node(nodeId)?.spec.Availability === "drain";
-  return task.origin === "loss" && !isAvailable(task) && !isDrained(task) && live.some(isDrained);
+/** A task that was created for another reason also serves as the successor of a task on a drained or faulty node. */
+function relievesNode(state: State, live: readonly Task[]): boolean {
+  const mustLeave = (task: Task): boolean => {
+    const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
+    return (
+      isRunning(task) && (node?.spec.Availability === "drain" || (node !== undefined && getConditions(node).length > 0))
+    );
+  };
+  return live.some(mustLeave) && live.some((task) => !isAvailable(task));
 }
 
 /**
@@ -312,15 +323,27 @@ function checkNodeAllowed(state: State, task: Task): void {
   const service = state.service(task.serviceId);
   const isDown = node?.status.state === "down";
   const isKnown = task.away !== undefined || compareStates(task.status.state, "assigned") < 0;
+  // A job that gets a schedule is not reconciled until its first run, which replaces the earlier tasks.
+  const isBetweenRuns = service?.runs !== undefined && findActiveRun(service.runs) === undefined;
   assertInvariant(
-    !isDown || isKnown || task.desiredState === "ready" || isCommand(task),
+    !isDown || isKnown || isBetweenRuns || task.desiredState === "ready" || isCommand(task),
     `${task.id} is not marked away even though its node is down`,
   );
   // If a task is waiting for the node that has its volume, the task has not been placed on that node yet.
   const isWaiting = task.homeId !== undefined && compareStates(task.status.state, "assigned") < 0;
   const isDrained = node?.spec.Availability === "drain";
+  // The move from a faulty node is start-first, and keeps all running tasks of the slot until it ends.
+  const isEvacuating = state
+    .tasksOfService(task.serviceId)
+    .some(
+      (other) =>
+        other.slot === task.slot && other.replaces?.reason === "evacuation" && isLive(other) && task.away !== undefined,
+    );
   const mayLinger =
-    service !== undefined && node !== undefined && mayStayOnDrainedNode(service, task) && !isImmediateDrain(node);
+    service !== undefined &&
+    node !== undefined &&
+    (mayStayOnDrainedNode(service, task) || isEvacuating) &&
+    !isImmediateDrain(node);
   assertInvariant(
     isDown || isWaiting || !isDrained || mayLinger || awaitsMove(state, task) || isCommand(task),
     `${task.id} is live on the drained node ${task.nodeId}`,

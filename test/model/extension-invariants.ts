@@ -53,9 +53,11 @@ export class ExtensionInvariants {
     assertInvariant(exists, `${task.id} was placed on ${task.nodeId}, but its volume is on ${volumeNode?.nodeId}`);
   }
 
-  #recordVolumeNode(state: State, { id, meta, serviceId, slot, nodeId, status }: Task): void {
+  #recordVolumeNode(state: State, { id, meta, serviceId, slot, nodeId, spec, status }: Task): void {
     const service = state.service(serviceId);
     if (service === undefined || nodeId === undefined || status.runningAt === undefined) return;
+    // A task from before the service got its volume has written no data.
+    if ((spec.ContainerSpec.Mounts ?? []).length === 0) return;
     if (
       !hasNumberedSlots(service) ||
       !keepsVolumes(getServingService(service).spec) ||

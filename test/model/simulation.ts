@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { assertPresent } from "../../base/assert.ts";
 import { Assigner } from "../../manager/assign/assigner.ts";
 import { adoptBackup } from "../../manager/control/cluster/restore.ts";
@@ -11,11 +12,12 @@ import {
 } from "../../manager/plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
 import { createDraft } from "../../manager/store/draft.ts";
-import { type AppliedChange, apply, restoreState } from "../../manager/store/state.ts";
+import { type AppliedChange, apply, restoreState, type State } from "../../manager/store/state.ts";
 import { type Generation, getClaimedGeneration, isReplacedLeader } from "../../model/cluster/generation.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { asId, type NodeId } from "../../model/shared/id.ts";
+import { isCommand } from "../../model/task/role.ts";
 import { isLive } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { checkConverged } from "./convergence-invariants.ts";
@@ -129,9 +131,11 @@ export class ClusterSimulation {
     for (let round = 0; (await this.#runRound()) > 0 || startsRebalance(this.#world.replan()); round += 1)
       assertInvariant(round < 100, `${this.#storage?.unfinished ?? "the cluster"} never converges`);
     assertInvariant(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
-    this.#checkFullPlan();
+    this.#checkFullPlan(omitRewrites(this.#world.state, this.#world.replan()));
     this.#world.changeLeader();
-    assertInvariant(this.#world.changeLeader().changes.length === 0, "a new leader changed the state");
+    const { state } = this.#world;
+    const changes = this.#world.changeLeader().changes.map(({ change }) => change);
+    assertInvariant(omitRewrites(state, changes).length === 0, "a new leader changed the state");
     checkConverged(this.#world.state);
     this.#storage?.checkConverged();
     checkIndexIsUpToDate(this.#world, this.#latestTime);
@@ -516,7 +520,7 @@ export class ClusterSimulation {
   }
 
   /** Checks that planning the whole cluster from scratch, with an empty cache, changes nothing. */
-  #checkFullPlan(more = this.#world.replan()): void {
+  #checkFullPlan(more: readonly Change[]): void {
     assertInvariant(
       more.length === 0,
       `a full plan found further changes: ${more.map(({ table, id }) => `${table} ${id}`).join(", ")}`,
@@ -528,7 +532,13 @@ export class ClusterSimulation {
    * rebalancing, which may start up to a minute after other services have freed capacity.
    */
   #checkFullPlanExceptRebalance(): void {
-    const more = this.#world.replan().filter((change) => !this.#keepsWaiting(change));
+    const changes = this.#world.replan();
+    const waiting = changes.filter((change) => this.#keepsWaiting(change));
+    // The status of a held update repeats the error of its task.
+    const owners = waiting.flatMap(({ table, row }) =>
+      table === "task" && row && isCommand(row) ? [row.serviceId] : [],
+    );
+    const more = changes.filter((change) => !waiting.includes(change) && !owners.some((id) => id === change.id));
     if (!startsRebalance(more)) this.#checkFullPlan(more);
   }
 
@@ -537,7 +547,7 @@ export class ClusterSimulation {
    * advice in its error may lag behind.
    */
   #keepsWaiting({ table, row }: Change): boolean {
-    if (this.#storage === undefined || table !== "task" || row === undefined) return false;
+    if (table !== "task" || row === undefined) return false;
     const stored = this.#world.state.task(row.id);
     const blocked = stored?.status.blocked;
     const waitsForVolume = row.homeId !== undefined || (blocked?.kind === "noNode" && blocked.filters.length === 0);
@@ -573,6 +583,14 @@ export class ClusterSimulation {
         return state.node(asId(name)) !== undefined;
     }
   }
+}
+
+/** A full plan releases the claim of a pending task on a volume copy, and then makes the same claim again. */
+function omitRewrites(state: State, changes: readonly Change[]): readonly Change[] {
+  return changes.filter(({ table, row }) => {
+    if (table !== "task" || row?.homeId === undefined || row.status.state !== "pending") return true;
+    return !isDeepStrictEqual({ ...row, meta: undefined }, { ...state.task(row.id), meta: undefined });
+  });
 }
 
 function startsRebalance(changes: readonly Change[]): boolean {

@@ -125,9 +125,8 @@ function mayRunTwice(state: State, task: Task): boolean {
   const service = state.service(task.serviceId);
   if (service === undefined || task.spec.RestartPolicy?.Condition === "none") return false;
   const { spec } = getServingService(service);
-  return (
-    spec.Mode.Replicated !== undefined && !keepsVolumes(spec) && getServiceSettings(spec).onLost.kind === "replace"
-  );
+  const hasData = keepsVolumes(spec) && (task.spec.ContainerSpec.Mounts ?? []).length > 0;
+  return spec.Mode.Replicated !== undefined && !hasData && getServiceSettings(spec).onLost.kind === "replace";
 }
 
 function isInMinority(state: State, kind: ConditionKind | undefined): boolean {

@@ -17,7 +17,12 @@ export function checkWithdrawal(state: State, faults: NodeFaults, task: Task, be
   if (before.desiredState !== "running" || task.desiredState !== "shutdown") return fenced;
   const hadFault = memberFaults.some((kind) => faults.hasEverHad(nodeId, kind));
   assertInvariant(hadFault || faults.hasEverHadLoss, `${id} was withdrawn from the healthy node ${nodeId}`);
-  const others = listOtherMembers(state, task).filter((other) => !hasBrokenDisk(state, other));
+  // After the withdrawal, the same entry may stop the service, or replace unready members.
+  const stopped = state
+    .tasksOfService(task.serviceId)
+    .filter((other) => other.slot !== task.slot && other.status.state === "running" && other.withdrawal === undefined)
+    .filter(({ stoppingSince }) => stoppingSince === task.stoppingSince);
+  const others = [...listOtherMembers(state, task), ...stopped].filter((other) => !hasBrokenDisk(state, other));
   assertInvariant(
     others.length * 2 > countReplicas(state, task),
     `${id} was withdrawn next to ${others.length} members`,

@@ -7,7 +7,7 @@ import { findSlotLock } from "../../../model/service/slot-lock.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import type { NodeId } from "../../../model/shared/id.ts";
 import { isLive, isRunning } from "../../../model/task/task.ts";
-import { getReservation } from "../../../model/volume/copy-state.ts";
+import { getReservation, isOutdatedCopy } from "../../../model/volume/copy-state.ts";
 import type { VolumeMove } from "../../../model/volume/move.ts";
 import { findMove, isMoveActive } from "../../../model/volume/switch.ts";
 import { assertInvariant } from "../invariant.ts";
@@ -37,7 +37,9 @@ export function checkOperations(state: State, changes: readonly AppliedChange[])
     const restore = [...state.backupRuns()].find(
       (run) => run.service?.id === id && run.slot === move.slot && isRestoreOrRecovery(run) && isUnfinished(run),
     );
-    assertInvariant(restore === undefined, `${spec.Name} is being moved and restored at the same time`);
+    // A move whose task has not started returns the data, also while a recovery is queued behind it.
+    const isWaiting = restore?.state === "queued" && move.returnOf !== undefined;
+    assertInvariant(restore === undefined || isWaiting, `${spec.Name} is being moved and restored at the same time`);
   }
   for (const { id, source, phase, serviceId, slot } of state.switches()) {
     const [service, run] = [state.service(serviceId), state.get("backupRun", id)];
@@ -84,7 +86,12 @@ export function checkOperationsEnded(state: State, data: DataInvariant): void {
       const isExcluded = names.flatMap((name) => data.locate(name)).some((node) => !allows(template, node));
       // Only a user may select another copy in place of a deleted one, even if both have the same data.
       const needsChoice = /was deleted|is outdated/.test(status.error ?? "");
-      const isDeleted = names.some((name) => data.isDeleted(name) || (needsChoice && data.withDeletedCopy.has(name)));
+      // A restored cluster state may have no record of the failover that has outdated one of the copies.
+      const isAmbiguous =
+        status.error?.includes("has data on several nodes") === true &&
+        names.some((name) => [...state.volumesNamed(name)].some(isOutdatedCopy));
+      const isDeleted =
+        isAmbiguous || names.some((name) => data.isDeleted(name) || (needsChoice && data.withDeletedCopy.has(name)));
       assertInvariant(isExcluded || isDeleted || status.error === undefined, `${taskId} cannot start: ${status.error}`);
     }
     const phase = updateStatus?.hold?.phase;

@@ -173,6 +173,8 @@ export class Storage {
   deleteVolumes(nodeId: NodeId): void {
     const { state } = this.#world;
     const disk = this.#disks.get(nodeId);
+    // The leader records an installed volume as present, even if a report of its deletion overtakes the job's report.
+    if (state.find("backupRun", "node", nodeId).some(({ step }) => step === "install")) return;
     for (const copy of state.find("volume", "node", nodeId)) {
       if (disk === undefined || copy.content !== "data" || findMountingTasks(state, copy).length > 0) continue;
       if ([...disk.containers.values()].flat().includes(copy.name)) continue;
@@ -434,7 +436,8 @@ export class Storage {
   #runJob(nodeId: NodeId, run: BackupRun, item: BackupJobItem): JobReport {
     const disk = this.#getDisk(nodeId);
     const { job } = item;
-    const installed = job.kind === "install" ? job.volumes.map(({ name }) => name) : [];
+    const loaded = job.kind === "load" ? (disk.containers.get(job.taskId)?.slice(0, 1) ?? []) : [];
+    const installed = job.kind === "install" ? job.volumes.map(({ name }) => name) : loaded;
     const report = disk.getReport(item.id);
     if (report === undefined) {
       disk.failing = this.#canRun(disk, item) ? undefined : job.kind;
