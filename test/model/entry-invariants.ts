@@ -315,6 +315,13 @@ export function slotName(service: Service, task: Task): string {
   return kind === "global" || kind === "global-job" ? `${task.nodeId}` : `${task.slot}`;
 }
 
+/** The move from a faulty node is start-first, and until it ends, the slot also keeps a task that has returned. */
+function awaitsEvacuation(state: State, { serviceId, slot, away }: Task): boolean {
+  const isSuccessorInSlot = (other: Task): boolean =>
+    other.slot === slot && other.replaces?.reason === "evacuation" && isLive(other);
+  return away !== undefined && state.tasksOfService(serviceId).some(isSuccessorInSlot);
+}
+
 /** Checks that no live task is on a node where it is not allowed. */
 function checkNodeAllowed(state: State, task: Task): void {
   if (!isLive(task) || task.nodeId === undefined) return;
@@ -332,17 +339,10 @@ function checkNodeAllowed(state: State, task: Task): void {
   // If a task is waiting for the node that has its volume, the task has not been placed on that node yet.
   const isWaiting = task.homeId !== undefined && compareStates(task.status.state, "assigned") < 0;
   const isDrained = node?.spec.Availability === "drain";
-  // The move from a faulty node is start-first, and keeps all running tasks of the slot until it ends.
-  const isEvacuating = state
-    .tasksOfService(task.serviceId)
-    .some(
-      (other) =>
-        other.slot === task.slot && other.replaces?.reason === "evacuation" && isLive(other) && task.away !== undefined,
-    );
   const mayLinger =
     service !== undefined &&
     node !== undefined &&
-    (mayStayOnDrainedNode(service, task) || isEvacuating) &&
+    (mayStayOnDrainedNode(service, task) || awaitsEvacuation(state, task)) &&
     !isImmediateDrain(node);
   assertInvariant(
     isDown || isWaiting || !isDrained || mayLinger || awaitsMove(state, task) || isCommand(task),
