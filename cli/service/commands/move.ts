@@ -1,9 +1,10 @@
 import { formatSeconds, formatWaitTime } from "../../../base/duration.ts";
+import { encodeFilters } from "../../../client/api/filters.ts";
 import { CliError } from "../../../client/error.ts";
 import { escapeLine } from "../../../client/text/escape.ts";
 import { formatBytes } from "../../../client/text/size.ts";
 import { type Progress, waitFor } from "../../../client/wait.ts";
-import type { Service } from "../../../model/api/responses.ts";
+import type { Node, Service, Task } from "../../../model/api/responses.ts";
 import type { ServiceMove } from "../../../model/api/volume-responses.ts";
 import { type Context, command, createUsageError } from "../../command.ts";
 import { boolFlag, stringFlag } from "../../flag.ts";
@@ -46,27 +47,30 @@ export const move = command({
       terminal.printLine(name);
       return 0;
     }
-    return await reportMove(context, service, { quiet, isOnce: detach === true });
+    return await reportMove(context, service, { quiet, isOnce: detach === true, slot });
   },
 });
 
+interface FollowOptions {
+  readonly quiet: boolean | undefined;
+  readonly isOnce: boolean;
+  /** The replica whose move the caller has started. */
+  readonly slot?: string | undefined;
+}
+
 /** Follows the service's current move, and prints its result. */
-export async function reportMove(
-  context: Context,
-  service: Service,
-  { quiet, isOnce }: { readonly quiet: boolean | undefined; readonly isOnce: boolean },
-): Promise<number> {
+export async function reportMove(context: Context, service: Service, options: FollowOptions): Promise<number> {
   const { terminal } = context;
-  const path = `/skein/v1/services/${service.ID}/move` as const;
-  const result = await followMove(context, path, { isQuiet: quiet === true, isOnce });
+  const result = await followMove(context, service, options);
   const task = `${service.Spec.Name}.${result.Slot}`;
   if (result.State === "failed")
     throw new CliError(escapeLine(`failed to move ${task}: ${result.Error}. The replica stays on ${result.From}.`));
   if (result.State !== "completed") return 0;
   const downtimeMs = Date.parse(result.EndedAt ?? "") - Date.parse(result.StoppedAt ?? "");
-  terminal.printLine(
-    `Moved ${task} from ${result.From} to ${result.To}. Stopping the task and copying the last changes took ${formatSeconds(downtimeMs)}.`,
-  );
+  const downtime = Number.isNaN(downtimeMs)
+    ? ""
+    : ` Stopping the task and copying the last changes took ${formatSeconds(downtimeMs)}.`;
+  terminal.printLine(`Moved ${task} from ${result.From} to ${result.To}.${downtime}`);
   if (result.KeptVolumes !== undefined)
     terminal.printLine(`The earlier data on ${result.To} is kept in volume ${result.KeptVolumes.join(", ")}.`);
   return 0;
@@ -75,11 +79,18 @@ export async function reportMove(
 /** Shows the progress until the move has finished, and returns its final status. */
 async function followMove(
   context: Context,
-  path: `/skein/v1/services/${string}/move`,
-  { isQuiet, isOnce }: { readonly isQuiet: boolean; readonly isOnce: boolean },
+  service: Service,
+  { quiet, isOnce, slot }: FollowOptions,
 ): Promise<ServiceMove> {
+  let followed: ServiceMove | undefined;
   const poll = async (): Promise<Progress<ServiceMove>> => {
-    const status = await context.api.get(path);
+    const status = await context.api.get(`/skein/v1/services/${service.ID}/move`);
+    // A service stores only one move, and a drain starts its next move as soon as this move has ended.
+    if (followed !== undefined && status.ID !== followed.ID)
+      return { done: { result: await deduceResult(context, service, followed) } };
+    if (slot !== undefined && status.Slot !== Number(slot))
+      throw new CliError(`failed to move ${service.Spec.Name}.${slot}: ${replacedError}`);
+    followed = status;
     if (status.State === "completed" || status.State === "failed") return { done: { result: status } };
     return {
       done: isOnce ? { result: status } : undefined,
@@ -89,9 +100,25 @@ async function followMove(
     };
   };
   return await waitFor(context, poll, {
-    quiet: isQuiet,
+    quiet: quiet === true,
     interruptHint: "The move continues in the background. To cancel it, run the command with --cancel.",
   });
+}
+
+const replacedError = "the move has ended, and another move has started since";
+
+/** Returns the result of a move that another move has replaced. It has succeeded if the replica runs on the target. */
+async function deduceResult({ api }: Context, service: Service, last: ServiceMove): Promise<ServiceMove> {
+  const filters = encodeFilters([], { service: [service.ID], "desired-state": ["running"] });
+  const tasks = await api.get<readonly Task[]>("/tasks", { filters });
+  const nodes = await api.get<readonly Node[]>("/nodes");
+  const target = nodes.find(({ ID, Description }) => (Description.Hostname ?? ID) === last.To);
+  const hasMoved = tasks.some(
+    ({ Slot, NodeID, Status }) => Slot === last.Slot && NodeID === target?.ID && Status.State === "running",
+  );
+  return hasMoved && last.State !== "returning"
+    ? { ...last, State: "completed" }
+    : { ...last, State: "failed", Error: last.Error ?? replacedError };
 }
 
 function describeProgress({ State, From, To, Progress }: ServiceMove, percentStep: number): string {
