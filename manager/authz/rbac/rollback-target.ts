@@ -43,14 +43,15 @@ export function authorizeRollbackTarget(
 }
 
 /** Throws if an automatic rollback would mount the caller's replacement of this secret or config with an admin's settings. */
-export function authorizeFileRemoval(caller: Caller, id: string, rows: ClusterViews): void {
+export function authorizeFileRemoval(caller: Caller, table: "secret" | "config", id: string, rows: ClusterViews): void {
   for (const service of rows.visible.services()) {
-    const { spec, previousSpec } = service;
-    if (previousSpec === undefined || !listReferencedIds(previousSpec).includes(id)) continue;
+    const { spec, previousSpec, removedAt } = service;
+    if (removedAt !== undefined || previousSpec === undefined || !listReferencedIds(previousSpec).includes(id))
+      continue;
     if (findRestrictedTarget(caller, service, rows) !== undefined)
       throw permissionError(
         caller,
-        `permission to remove a file that a rollback of service ${spec.Name} would mount with an admin's settings: update that service again first, or ask an admin`,
+        `permission to remove this ${table} while a rollback of service ${spec.Name} could restore an admin's settings: run "skein service restart ${spec.Name}" first, or wait for its next change`,
       );
   }
 }

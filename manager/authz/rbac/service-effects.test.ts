@@ -62,7 +62,7 @@ describe.each([
   test("cannot add a backup command while the replicas keep a host mount", () => {
     start(compose("bind=/srv"));
     const spec = compose(held, "skein.backup.to=offsite", "skein.backup.command=mine");
-    expect(() => deploy(ci, spec)).toThrow("a bind mount of /srv");
+    expect(() => deploy(ci, spec)).toThrow("could restore an admin's settings");
     expect(getService().spec.Labels["skein.backup.command"]).toBeUndefined();
   });
 
@@ -167,11 +167,26 @@ describe("the automatic rollback to an admin's spec", () => {
     const mine = withContainer(compose(), createConfig(ci, "shop_mine"));
     update(ci, mine);
     settle();
-    expect(() => run(ci, { kind: "removeConfig", id })).toThrow("with an admin's settings");
-    update(ci, withContainer(mine, { Image: "web:2" }));
+    expect(() => run(ci, { kind: "removeConfig", id })).toThrow('run "skein service restart shop_db"');
+    run(ci, { kind: "restartService", id: getService().id });
     settle();
     run(ci, { kind: "removeConfig", id });
     expect(script.world.state.config(id)).toBeUndefined();
+  });
+
+  test("lets a deployer remove the old config together with the service", () => {
+    start(privileged(withContainer(compose(), createConfig(admin, "shop_start"))));
+    const [{ id }] = script.world.state.configs();
+    update(ci, compose());
+    settle();
+    run(ci, { kind: "removeService", id: getService().id });
+    run(ci, { kind: "removeConfig", id });
+    expect(script.world.state.config(id)).toBeUndefined();
+  });
+
+  test("is named as the cause, also while the admin's task still runs", () => {
+    start(privileged(compose()));
+    expect(() => update(ci, compose(...backups))).toThrow(refusal);
   });
 
   test("lets a deployer ship new images, and scale, with the admin's backup command", () => {

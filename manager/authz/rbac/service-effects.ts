@@ -36,6 +36,7 @@ export function authorizeServiceChange(caller: Caller, { before, after }: Servic
   const previous = before && getRequestedService(before).spec;
   requireOwnLabels(caller, "service", spec);
   authorizeSpecContents(caller, spec, { ...rows, before: previous });
+  if (previous !== undefined) authorizeRollbackTarget(caller, after, { ...rows, before: previous });
   // The labels take effect at once, also for the tasks that keep an older config.
   for (const config of listConfigs(all, after)) {
     if (config.TaskTemplate === spec.TaskTemplate) continue;
@@ -45,7 +46,6 @@ export function authorizeServiceChange(caller: Caller, { before, after }: Servic
     });
   }
   authorizeDataLabels(caller, { before, after }, rows);
-  if (previous !== undefined) authorizeRollbackTarget(caller, after, { ...rows, before: previous });
 }
 
 /** These labels never act on an older config. The release command and automatic updates use the requested config. */

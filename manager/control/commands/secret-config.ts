@@ -105,7 +105,7 @@ function defineRemove<Id extends SecretId | ConfigId>(
     ],
     access: ({ id }, caller, rows) => {
       requireOwn(caller, rows.visible, table, id);
-      authorizeFileRemoval(caller, id, rows);
+      authorizeFileRemoval(caller, table, id, rows);
     },
     audit: { table, action: `${table} rm` },
     apply: (draft, { id }, { now }) => {

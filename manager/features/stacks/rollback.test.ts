@@ -168,10 +168,13 @@ describe("permissions", () => {
   });
 
   test("apply to the automatic rollback of a deployer's revision", async () => {
-    await cluster.deploy({ web: "bind" });
-    await new StackClient(cluster.world, deployer).deploy({ web: "image=web:bad onfail=pause" }, { Atomic: true });
+    await cluster.deploy({ web: "bind", api: "" });
+    const file = { web: "image=web:2", api: "image=web:bad onfail=pause" };
+    await new StackClient(cluster.world, deployer).deploy(file, { Atomic: true });
     await cluster.finish();
-    expect((await cluster.admin.inspect(2)).Warnings.join()).toMatch(/failed to roll back .* lacks permission/);
+    const [web, api] = ["web", "api"].map((name) => cluster.getService(name).spec.TaskTemplate.ContainerSpec);
+    expect([web.Image, web.Mounts ?? [], api.Image]).toEqual(["web:2", [], "api:1"]);
+    expect(JSON.stringify(await cluster.admin.inspect(3))).toMatch(/shop_web is not restored: .* lacks permission/);
   });
 
   test.each([

@@ -56,7 +56,9 @@ export function* checkRollback(
     const name = listRecordedServices(target.plan).find((entry) =>
       result.message.startsWith(`service ${entry.name}: `),
     )?.name;
-    if (name === undefined || obstacles.has(name) || result.http === 403) throw result;
+    // A user can choose another revision. An automatic rollback cannot, so it restores the other services.
+    const isForbidden = result.http === 403 && request.isAutomatic !== true;
+    if (name === undefined || obstacles.has(name) || isForbidden) throw result;
     obstacles.set(name, result.message.slice(`service ${name}: `.length));
   }
 }
