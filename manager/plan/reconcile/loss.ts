@@ -98,7 +98,9 @@ function getLossReason(
 function isStartingAsLastResort(task: Task, node: Node): boolean {
   const condition = findCondition(node, ({ evacuates }) => evacuates !== undefined);
   if (condition === undefined || isRunning(task)) return false;
-  return task.meta.createdAt >= condition.since + conditionRules[condition.kind].delayMs;
+  // The condition of a node that goes down takes effect without the delay.
+  const downAt = node.recentDowns?.find((at) => at >= condition.since) ?? never;
+  return task.meta.createdAt >= Math.min(condition.since + conditionRules[condition.kind].delayMs, downAt);
 }
 
 /** Whether the task can no longer reach an encrypted network, because its node has stopped supporting encryption. */

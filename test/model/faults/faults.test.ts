@@ -102,3 +102,7 @@ test("keeps an old task whose node returns while the node of its replacement han
     update c force order=stop-first label=skein.affinity=service==b,service!=c; heal`;
   expect(await findViolation(history.split(/;\s+/), {})).toBeUndefined();
 });
+
+test("keeps a last-resort task on a node whose packet loss was confirmed when the node went down", async () => {
+  expect(await runSeed(537, { hasFaults: true })).toBeUndefined();
+});
