@@ -67,7 +67,7 @@ export interface ManagerFeature extends Pick<Feature, "getSpecWarnings">, Outage
   readonly createControllers?: (port: FeaturePort) => readonly Controller[];
   /** Checks a resolved spec against the cluster state before the spec is stored. Throws, or returns warnings. */
   readonly checkService?: (draft: Draft, spec: ServiceSpec, check: ServiceCheck) => readonly string[];
-  /** Called after an update, but not a rollback, has stored a spec that replaces the tasks. */
+  /** Called after an update, but not a rollback, has stored a spec that replaces the tasks, and when a paused update continues. */
   readonly onServiceUpdate?: (draft: Draft, before: ConfiguredService, context: Context) => void;
   /** Returns the warnings of `checkService` that come from measurements. A stack revision reports them as notes. */
   readonly listMeasuredCosts?: (view: View, spec: ServiceSpec, id: ServiceId, now: Instant) => readonly string[];

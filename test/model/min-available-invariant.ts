@@ -22,12 +22,28 @@ export function checkMinAvailable(state: State, changes: readonly AppliedChange[
     const wasAvailable = isAvailable(old) && isAvailable({ ...task, desiredState: old.desiredState });
     if (service === undefined || !wasAvailable || !isStoppedOnPurpose(state, service, task)) continue;
     const running = state.tasksOfService(service.id).filter(isAvailable).length;
-    const needed = getMinAvailable(service.spec);
+    const needed = getMinAvailable(getGuardedSpec(state, service, task));
     assertInvariant(
       running >= needed,
       `${task.id} of ${service.spec.Name} was stopped with only ${running} of ${needed} required tasks running`,
     );
   }
+}
+
+/** The replicas that an update adds do not start until the backups before its new image have ended. */
+export function getGuardedSpec(state: State, { id, spec }: Service, stopped: Task): Service["spec"] {
+  const isWaiting = [...state.unfinishedBackupRuns()].some(
+    (run) => run.service?.id === id && run.precedes?.kind === "update",
+  );
+  const { size } = new Set(
+    state
+      .tasksOfService(id)
+      .filter(isReplica)
+      .map(({ slot }) => slot),
+  );
+  return stopped.wasHeld === true && isWaiting && size < (spec.Mode.Replicated?.Replicas ?? 0)
+    ? { ...spec, Mode: { Replicated: { Replicas: size } } }
+    : spec;
 }
 
 /**

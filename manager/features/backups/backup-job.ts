@@ -8,6 +8,7 @@ import { type BackupDescription, formatTags } from "../../../model/backup/stored
 import type { View } from "../../../model/cluster/view.ts";
 import { volumeId } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { withReplicas } from "../../../model/labels/features/autoscaling.ts";
 import {
   type BackupPolicy,
   backupLabel,
@@ -20,7 +21,7 @@ import { minAvailableLabel } from "../../../model/labels/min-available.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getNodeName } from "../../../model/node/description.ts";
-import { getServingService } from "../../../model/release/hold.ts";
+import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import type { ConfiguredService } from "../../../model/service/service.ts";
 import type { NodeId } from "../../../model/shared/id.ts";
 import { isCommand } from "../../../model/task/role.ts";
@@ -219,8 +220,11 @@ export const tooFewTasksError = `too few other tasks are running to stop this ta
 
 /** A service that requires all of its replicas could never be backed up, so its backup mode takes precedence. */
 export function mayStopForBackup(view: View, { service, slot }: Replica): boolean {
-  // The backup before an update has the previous version, whose minimum may be lower.
-  const current = getServingService(view.service(service.id) ?? service);
+  // The backup before an update has the previous version. The update's minimum applies, but its new replicas wait.
+  const serving = getServingService(view.service(service.id) ?? service);
+  const started = new Set([...view.tasksOfService(service.id)].filter(isReplica).map((task) => task.slot)).size;
+  const isGrowing = started < (serving.spec.Mode.Replicated?.Replicas ?? 0);
+  const current = isGrowing ? { ...serving, spec: withReplicas(serving.spec, started) } : serving;
   return getServiceSettings(current.spec).requiresAllReplicas || keepsMinAvailable(view, current, slot);
 }
 

@@ -1,5 +1,6 @@
 import { getMinimum } from "../../../base/collections.ts";
 import type { Pausable } from "../../../base/pausable.ts";
+import { listOperations } from "../../../model/operation/operation.ts";
 import { type ConfiguredService, isUpdatePaused } from "../../../model/service/service.ts";
 import { findSlotLock } from "../../../model/service/slot-lock.ts";
 import { compareSlotsOf } from "../../../model/service/slot-order.ts";
@@ -63,11 +64,14 @@ export function* reconcileReplicated(
   const updatableSlots = repairs
     .filter((result) => result.actions.length === 0 && !result.isMoving)
     .map(({ slot }) => slot);
+  // A new replica would get the new image, after which a failed backup could no longer roll the update back.
+  const awaitsBackup =
+    vacantSlots.length > 0 && listOperations(view, service).some(({ precedesUpdate }) => precedesUpdate);
   const actions: readonly Action[] = [
     ...surplus.flatMap((slot) => setDesiredStates(slot.tasks, "remove")),
     ...repairs.flatMap((result) => result.actions),
     ...vacantSlots
-      .filter((slot) => findSlotLock(service, slot) === undefined)
+      .filter((slot) => !awaitsBackup && findSlotLock(service, slot) === undefined)
       .map((slot) => ({ kind: "start", slot, origin: "slot", desired: "running" }) as const),
   ];
   // The update continues in the next pass, when the retry of its failed task is in the cluster state.

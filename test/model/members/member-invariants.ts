@@ -6,7 +6,7 @@ import { failsReadyCheck, passesPrimaryCheck } from "../../../model/task/checks.
 import { isUpdateStep } from "../../../model/task/origin.ts";
 import { isRunning, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { assertInvariant } from "../invariant.ts";
-import { isStoppedOnPurpose } from "../min-available-invariant.ts";
+import { getGuardedSpec, isStoppedOnPurpose } from "../min-available-invariant.ts";
 
 /** Checks the rules for members and for the `ready` and `primary` checks, without the planner's own predicates. */
 export function checkMembers(state: State, changes: readonly AppliedChange[], reached?: Set<string>): void {
@@ -30,10 +30,11 @@ function isReachable(task: Task): boolean {
   return isRunning(task) && isReplica(task) && task.away === undefined;
 }
 
-function checkStop(state: State, { id, spec }: ConfiguredService, task: Task, reached?: Set<string>): void {
+function checkStop(state: State, service: ConfiguredService, task: Task, reached?: Set<string>): void {
+  const { id, spec } = service;
   const tasks = state.tasksOfService(id);
   const ready = tasks.filter(isReady);
-  const replicas = spec.Mode.Replicated?.Replicas ?? 1;
+  const replicas = getGuardedSpec(state, service, task).Mode.Replicated?.Replicas ?? 1;
   if (replicas >= 3 && spec.Labels["skein.min-available"] === undefined) {
     assertInvariant(ready.length * 2 > replicas, `${task.id} was stopped with ${ready.length} of ${replicas} ready`);
     reached?.add("a member stops, and a majority remains");

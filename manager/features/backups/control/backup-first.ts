@@ -12,7 +12,7 @@ import { getRequestedService, isReplica } from "../../../../model/release/hold.t
 import { isDatabaseService } from "../../../../model/service/database-service.ts";
 import { automaticUpdateAuthor } from "../../../../model/service/follow.ts";
 import { isSameImage } from "../../../../model/service/same-image.ts";
-import type { ConfiguredService } from "../../../../model/service/service.ts";
+import { type ConfiguredService, isUpdatePaused } from "../../../../model/service/service.ts";
 import { SkeinError } from "../../../../model/shared/error.ts";
 import type { ServiceId } from "../../../../model/shared/id.ts";
 import { findPreview } from "../../../../model/stack/preview.ts";
@@ -57,13 +57,15 @@ export function backUpBeforeUpdate(draft: Draft, before: ConfiguredService, cont
   const current = getRequestedService(requireRow(draft, "service", before.id));
   const isOtherImage = ({ ContainerSpec }: Task["spec"]): boolean =>
     !isSameImage(ContainerSpec.Image, current.spec.TaskTemplate.ContainerSpec.Image);
-  if (!isOtherImage(before.spec.TaskTemplate) || !isDatabaseService(before.spec) || isBackupOff(current.spec.Labels))
-    return;
+  if (!isDatabaseService(before.spec) || isBackupOff(current.spec.Labels)) return;
+  const isNewImage = isOtherImage(before.spec.TaskTemplate);
+  const hasFailed = hasFailedBackupBeforeUpdate(draft, before.id);
+  // An update that a failed backup has paused must not continue without that backup.
+  if (!isNewImage && !(hasFailed && isUpdatePaused(before))) return;
   if (findScheduledTarget(draft, before) === undefined) return;
   const idleState = isStopped(before.spec) || before.spec.Mode.Replicated?.Replicas === 0 ? "stopped" : "crashed";
   // The user has accepted this loss at the gate, unless the update is automatic.
-  const isRiskAccepted =
-    hasFailedBackupBeforeUpdate(draft, before.id) && current.revision?.by !== automaticUpdateAuthor;
+  const isRiskAccepted = isNewImage && hasFailed && current.revision?.by !== automaticUpdateAuthor;
   for (const slot of listBackupSlots(draft, before)) {
     const running = listRunningTasks(draft, { service: before, slot });
     const replicaState = running.length > 0 ? "running" : idleState;

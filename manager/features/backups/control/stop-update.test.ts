@@ -81,3 +81,52 @@ test.each([
   upgrade(simulation.wait(minutes * minuteMs));
   expect(failBackup(simulation)).toBe(image);
 });
+
+const members = ["hostname=db-{{.Task.Slot}}", "volume=data{{.Task.Slot}}:/var/lib/postgresql/data", "replicas=2"];
+
+function listImages({ state }: Simulation): readonly string[] {
+  const tasks = [...state.tasks()].filter(isRunning).sort((left, right) => left.slot - right.slot);
+  return tasks.map(({ spec }) => spec.ContainerSpec.Image);
+}
+
+function failBackupOf(simulation: Simulation, slot: number): void {
+  const { id } = [...simulation.state.unfinishedBackupRuns()].find((run) => run.slot === slot) ?? expect.unreachable();
+  while (simulation.getRun(id).job === undefined) expect(simulation.step()).toBe(true);
+  const report = { state: "failed", error: "restic backup: connection refused" } as const;
+  simulation.run({ kind: "reportBackupJob", id, jobId: simulation.getRun(id).job?.id ?? "", report });
+  simulation.wait(minuteMs);
+}
+
+test("starts no added replica before the backups, so that a failed backup can still roll back", () => {
+  const simulation = deploy(...members);
+  simulation.update("image=postgres:17", "replicas=3");
+  expect([...simulation.state.tasks()].map(({ slot }) => slot)).toEqual([1, 2]);
+  failBackupOf(simulation, 2);
+  expect(simulation.service.updateStatus?.state).toBe("rollback_completed");
+  expect(listImages(simulation)).not.toContain("postgres:17");
+});
+
+test("grows a set whose backups stop its members", () => {
+  const simulation = deploy(...members, "skein.backup.mode=stop");
+  simulation.update("image=postgres:17", "replicas=3");
+  expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17", "postgres:17", "postgres:17"]);
+  expect(simulation.backups).toHaveLength(2);
+});
+
+test.each([[[]], [["label=team=shop"]], [["env=LEVEL=debug"]]])(
+  "backs up again when %j resumes an update that a failed backup has paused",
+  (options) => {
+    // The first member gets the new image when it starts after its own backup, so the update cannot roll back.
+    const simulation = deploy(...members, "skein.backup.mode=stop", "skein.min-available=1");
+    simulation.update("image=postgres:17");
+    while (!listImages(simulation).includes("postgres:17")) simulation.step();
+    failBackupOf(simulation, 2);
+    expect(simulation.service.updateStatus?.state).toBe("paused");
+    simulation.update(...options);
+    failBackupOf(simulation, 2);
+    expect([simulation.service.updateStatus?.state, listImages(simulation)[1]]).toEqual(["paused", "postgres:16"]);
+    simulation.update();
+    expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17", "postgres:17"]);
+    expect(simulation.backups.map(({ slot }) => slot)).toContain(2);
+  },
+);

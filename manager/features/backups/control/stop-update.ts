@@ -28,5 +28,8 @@ export function stopUpdate(draft: Draft, { service: subject, precedes }: BackupR
     failure: { cause },
     ...(hold && { hold: { ...hold, phase: isCanaryPhase(hold) ? "canary_failed" : "release_failed" } }),
   };
-  rollBack(draft, service, { kind: "rollBack", message: `${rolledBack}: ${cause}`, paused }, now);
+  // After a further change of a paused update, the previous spec has the new image too.
+  if (isSameImage((service.previousSpec ?? spec).TaskTemplate.ContainerSpec.Image, precedes.guardedImage))
+    draft.put("service", { ...service, updateStatus: paused });
+  else rollBack(draft, service, { kind: "rollBack", message: `${rolledBack}: ${cause}`, paused }, now);
 }
