@@ -283,7 +283,7 @@ describe("restic", () => {
     expect((await node.run({ kind: "commit", snapshotIds: [] })).error).toBe("the backup has no snapshots");
   });
 
-  test.each(["its next job", "the leader's request"])(
+  test.each(["its next job", "the leader's request", "that request while another host has a lock"])(
     "removes the lock of a killed restic process on %s",
     async (trigger) => {
       const { snapshotIds = [] } = await node.run(live);
@@ -296,6 +296,12 @@ describe("restic", () => {
       };
       expect(await node.run(dump())).toMatchObject({ state: "failed" });
       expect(readdirSync(`${node.repository}/locks`)).toHaveLength(1);
+      const lock = JSON.stringify({ time: new Date(), hostname: "w9", pid: 7 });
+      const id = "a".repeat(64);
+      if (trigger.includes("another host"))
+        node.wrapRestic(
+          `case "$*" in *" list locks"*) echo ${id};; *" cat lock ${id}"*) echo '${lock}'; exit;; *--remove-all*) exit 1;; esac`,
+        );
       if (trigger === "its next job")
         expect(await node.run({ kind: "commit", snapshotIds })).toEqual({ state: "complete" });
       else await node.query("backupUnlock", node.access);

@@ -23,9 +23,10 @@ export interface LockContext extends FailedHosts {
 }
 
 /**
- * Removes the repository's locks if all of them are stale. Otherwise, describes the valid lock that expires last. A
- * recent lock from another host is treated as valid. That host may still be running, even if it is unreachable
- * from the cluster, and a prune would then delete data that its backup refers to.
+ * Removes the repository's locks if all of them are stale. Otherwise, removes only the locks of this host's ended
+ * processes, and describes the valid lock that expires last. A recent lock from another host is treated as valid. That
+ * host may still be running, even if it is unreachable from the cluster, and a prune would then delete data that its
+ * backup refers to.
  */
 export async function removeStaleLocks(
   restic: Restic,
@@ -35,6 +36,7 @@ export async function removeStaleLocks(
     Date.parse(lock.time) + (removedHosts.includes(lock.hostname) ? removedHostLockAgeMs : staleLockAgeMs);
   const ids = (await restic.run({ args: ["list", "locks", "--no-lock"], signal })).match(/^[0-9a-f]{64}$/gm) ?? [];
   let needsForce = false;
+  const ownLocks = { hasEnded: false, hasReusedPid: false };
   const validLocks: Lock[] = [];
   for (const id of ids) {
     const lock = await readLock(restic, id, signal);
@@ -46,12 +48,17 @@ export async function removeStaleLocks(
     const hasEnded = expiredLeases.some(
       (lease) => lease.hostname === lock.hostname && Date.parse(lock.time) <= lease.endedAt,
     );
-    if (isLocal ? /^[^\0]*restic[^\0/]*\0/.test(commandLine ?? "") : !hasEnded && now <= getExpiry(lock))
-      validLocks.push(lock);
+    const isValid = isLocal ? /^[^\0]*restic[^\0/]*\0/.test(commandLine ?? "") : !hasEnded && now <= getExpiry(lock);
+    if (isValid) validLocks.push(lock);
+    else if (isLocal) ownLocks[commandLine === undefined ? "hasEnded" : "hasReusedPid"] = true;
     needsForce ||= !isLocal || commandLine !== undefined;
   }
   const [newest] = validLocks.sort((left, right) => getExpiry(right) - getExpiry(left));
-  if (newest !== undefined) return describeLock(newest, getExpiry(newest));
+  if (newest !== undefined) {
+    // Two hosts would otherwise each keep their own stale lock because of the other's.
+    if (ownLocks.hasEnded && !ownLocks.hasReusedPid) await restic.run({ args: ["unlock"], signal });
+    return describeLock(newest, getExpiry(newest));
+  }
   // Plain `restic unlock` keeps a recent lock of another host. It also keeps a lock whose PID now belongs to an unrelated
   // process, which can happen after a reboot, and sends SIGHUP to that process.
   if (ids.length > 0) await restic.run({ args: ["unlock", ...(needsForce ? ["--remove-all"] : [])], signal });
