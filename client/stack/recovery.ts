@@ -34,10 +34,11 @@ export function describeKept(
   { RollbackTo, KeptDetails = [] }: Pick<StackDeployResponse, "RollbackTo" | "KeptDetails">,
 ): string {
   if (RollbackTo === undefined || KeptDetails.length === 0) return "";
+  const who = KeptDetails.some((line) => line.includes(" lacks permission ")) ? "an admin can run" : "run";
   const lines = [
     `The rollback differs from revision ${RollbackTo}:`,
     ...KeptDetails.map((line) => `  ${line}`),
-    `To restore the older data and protection too, run: skein stack rollback --to ${RollbackTo} --yes ${stack}`,
+    `To restore the older data and protection too, ${who}: skein stack rollback --to ${RollbackTo} --yes ${stack}`,
   ];
   return lines.map((line) => `${escapeLine(line)}\n`).join("");
 }

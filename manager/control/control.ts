@@ -8,6 +8,7 @@ import type { AuditRule, Completion } from "./commands/definition.ts";
 import { getDefinition } from "./commands/table.ts";
 import type { Context } from "./context.ts";
 import { applyOnce } from "./idempotency.ts";
+import { notifyResumedUpdates } from "./service/resumed-update.ts";
 import { enforceSizeLimits } from "./size-limits.ts";
 
 /**
@@ -65,7 +66,10 @@ function* executeAndAudit(
   const ownContext = isCompound === true ? { ...context, execute } : context;
   const applied = completion === undefined ? apply(draft, command, ownContext) : completion(draft, ownContext);
   const result = Symbol.iterator in applied ? yield* applied : applied;
-  if (isCompound !== true) authorizeEffects(draft, caller);
+  if (isCompound !== true) {
+    authorizeEffects(draft, caller);
+    notifyResumedUpdates(draft, context);
+  }
   enforceSizeLimits(draft, command);
   recordChange(draft, command, getAuditRule(command, context), { result, context });
   return result;

@@ -189,14 +189,12 @@ function replaceSpec(
     const isRetry = isDeploy || command.retriesHold === true;
     const updateStatus = isHeld(service) ? getRetryStatus(service, { now: context.now, isRetry }) : undefined;
     if (updateStatus !== undefined) draft.put("service", { ...service, updateStatus });
-    applyNoOpUpdate(
+    return applyNoOpUpdate(
       draft,
       updateStatus === undefined ? service : { ...service, updateStatus },
       registryAuth,
       context.now,
     );
-    notifyIfResumed(draft, service, context);
-    return done;
   }
   const keepsTasks = producesSameTasks(service.spec, requested);
   // Changes to labels, scale and update settings do not restart tasks.
@@ -223,23 +221,9 @@ function replaceSpec(
   const options = { now: context.now, isRetry: isDeploy };
   const next = joinUnfinishedUpdate(draft, service, holdUpdate(draft, service, updated, options), options);
   draft.put("service", withOlderRoutePorts(draft, service, next));
-  if (keepsTasks) {
-    notifyIfResumed(draft, service, context);
-    return { warnings };
-  }
-  notifyFeatures(draft, service, context);
+  if (keepsTasks) return { warnings };
+  for (const feature of context.features) feature.onServiceUpdate?.(draft, service, context);
   return { warnings: [...warnings, ...getWaitWarnings(draft, service, context)] };
-}
-
-function notifyFeatures(draft: Draft, before: ConfiguredService, context: Context): void {
-  for (const feature of context.features) feature.onServiceUpdate?.(draft, before, context);
-}
-
-/** A change that replaces no tasks, or a rollback that keeps the image, can still continue a paused update. */
-function notifyIfResumed(draft: Draft, before: ConfiguredService, context: Context): void {
-  const after = getRequestedService(requireRow(draft, "service", before.id));
-  const [from, to] = [before, after].map(({ spec }) => spec.TaskTemplate.ContainerSpec.Image);
-  if (isUpdatePaused(before) && !isUpdatePaused(after) && from === to) notifyFeatures(draft, before, context);
 }
 
 /**
@@ -287,7 +271,6 @@ export function rollBack(
     ...getRolledBackJobFields(service, previousSpec, now),
   };
   draft.put("service", withOlderRoutePorts(draft, service, finalizeManualRollback(service, rolledBack)));
-  notifyIfResumed(draft, service, context);
   return { warnings: [...warnings, ...getWaitWarnings(draft, service, context)] };
 }
 
@@ -379,7 +362,7 @@ function applyNoOpUpdate(
   service: ConfiguredService,
   registryAuth: string | undefined,
   now: Instant,
-): void {
+): CommandResult {
   const rest = omit(service, ["updateStatus"]);
   const isPaused = isUpdatePaused(service);
   const kept = isPaused ? { ...rest, ...getResumedStatus(draft, service, now) } : service;
@@ -388,6 +371,7 @@ function applyNoOpUpdate(
   const shouldKeepPreviousAuth = service.registryAuth !== undefined && isSameRegistry(spec, previousSpec);
   const previous = shouldKeepPreviousAuth ? { previousRegistryAuth: service.registryAuth } : {};
   if (isPaused || isNewAuth) draft.put("service", isNewAuth ? { ...kept, registryAuth, ...previous } : kept);
+  return done;
 }
 
 function selectRegistryAuth(service: ConfiguredService, from: "spec" | "previous-spec"): string | undefined {

@@ -6,12 +6,18 @@ import type { ConfiguredService } from "../../../model/service/service.ts";
 export function describeFailedBackup(view: View, service: ConfiguredService): string | undefined {
   const { id, spec, specVersion, previousSpecVersion } = service;
   if (specVersion === previousSpecVersion) return undefined;
-  const hasFailedBackup = [...view.backupRuns()].some(
-    ({ service: subject, state, error, precedes }) =>
-      subject?.id === id &&
+  const attempts = [...view.backupRuns()]
+    .filter(
+      (run) =>
+        run.service?.id === id && run.precedes?.kind === "update" && run.precedes.specVersion === previousSpecVersion,
+    )
+    .sort((left, right) => left.number - right.number);
+  // An earlier attempt of the same update may have been rolled back.
+  const latest = new Map(attempts.map((run) => [run.slot, run]));
+  const hasFailedBackup = [...latest.values()].some(
+    ({ state, error, precedes }) =>
       state === "failed" &&
       precedes?.kind === "update" &&
-      precedes.specVersion === previousSpecVersion &&
       (precedes.guardedImage === undefined || error === cancelledError),
   );
   return hasFailedBackup

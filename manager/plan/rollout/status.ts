@@ -126,7 +126,7 @@ function evaluateUpdate(
   switch (getReportedUpdateState(update)) {
     case "paused":
       if (update.hold?.phase === "canary_ready") return { Outcome: "held" };
-      return { Outcome: "failed", Failure: `update paused: ${update.message.replace(/^update paused: /, "")}` };
+      return { Outcome: "failed", Failure: `update paused: ${update.message}` };
     case "rollback_paused":
       return { Outcome: "failed", Failure: `rollback paused: ${update.message}` };
     case "rollback_started":

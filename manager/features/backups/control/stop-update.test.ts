@@ -113,20 +113,52 @@ test("grows a set whose backups stop its members", () => {
   expect(simulation.backups).toHaveLength(2);
 });
 
-test.each([[[]], [["label=team=shop"]], [["env=LEVEL=debug"]]])(
-  "backs up again when %j resumes an update that a failed backup has paused",
-  (options) => {
-    // The first member gets the new image when it starts after its own backup, so the update cannot roll back.
-    const simulation = deploy(...members, "skein.backup.mode=stop", "skein.min-available=1");
-    simulation.update("image=postgres:17");
-    while (!listImages(simulation).includes("postgres:17")) simulation.step();
-    failBackupOf(simulation, 2);
-    expect(simulation.service.updateStatus?.state).toBe("paused");
-    simulation.update(...options);
-    failBackupOf(simulation, 2);
-    expect([simulation.service.updateStatus?.state, listImages(simulation)[1]]).toEqual(["paused", "postgres:16"]);
-    simulation.update();
-    expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17", "postgres:17"]);
-    expect(simulation.backups.map(({ slot }) => slot)).toContain(2);
-  },
-);
+/** The first member gets the new image when it starts after its own backup, so the update cannot roll back. */
+function pauseUpdate(): Simulation {
+  const simulation = deploy(...members, "skein.backup.mode=stop", "skein.min-available=1");
+  simulation.update("image=postgres:17");
+  while (!listImages(simulation).includes("postgres:17")) expect(simulation.step()).toBe(true);
+  failBackupOf(simulation, 2);
+  expect(simulation.service.updateStatus?.state).toBe("paused");
+  return simulation;
+}
+
+test.each<[string, (simulation: Simulation) => void]>([
+  ["the same spec", (simulation) => simulation.update()],
+  ["a new label", (simulation) => simulation.update("label=team=shop")],
+  ["a new variable", (simulation) => simulation.update("env=LEVEL=debug")],
+  [
+    "a stack rollback that keeps the image",
+    (simulation) => {
+      const { id, spec } = getRequestedService(simulation.service);
+      simulation.run({ kind: "restoreStackService", id, spec, to: 1 });
+    },
+  ],
+])("backs up again when %s resumes an update that a failed backup has paused", (_, resume) => {
+  const simulation = pauseUpdate();
+  resume(simulation);
+  failBackupOf(simulation, 2);
+  expect([simulation.service.updateStatus?.state, listImages(simulation)[1]]).toEqual(["paused", "postgres:16"]);
+  simulation.update();
+  expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17", "postgres:17"]);
+  expect(simulation.backups.map(({ slot }) => slot)).toContain(2);
+});
+
+test("continues a paused update without the backup if the user follows its advice", () => {
+  const simulation = pauseUpdate();
+  expect(simulation.service.updateStatus?.message).toContain("with skein.backup=off and --yes");
+  const { id, meta, spec } = getRequestedService(simulation.service);
+  const update = { id, version: meta.version, spec: serviceSpec("db", ["label=skein.backup=off"], spec) };
+  simulation.run({ kind: "updateService", ...update, registryAuthFrom: "spec", rollback: false, accept: [everyLoss] });
+  expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17", "postgres:17"]);
+});
+
+test("does not warn about the backups of an earlier attempt", () => {
+  const simulation = deploy(...members);
+  simulation.update("image=postgres:17");
+  failBackupOf(simulation, 1);
+  simulation.backUp();
+  upgrade(simulation.wait(minuteMs));
+  expect(listImages(simulation.wait(minuteMs))).toEqual(["postgres:17", "postgres:17"]);
+  expect(describeFailedBackup(simulation.state, getRequestedService(simulation.service))).toBeUndefined();
+});
