@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findViolation } from "./run.ts";
+import { findViolation, runSeed } from "./run.ts";
 
 /* Minimized histories that once violated an invariant. A seed's history changes whenever an operation is added. */
 
@@ -255,4 +255,8 @@ test("keeps a task on a node that is drained as it returns, until the replacemen
   const create = "create b replicas=2 skein.ready.tcp=1 order=start-first";
   const history = ["join w1", "join w4", create, "update b image=x:6", "work", "kill w4", "revive w4"];
   expect(await findViolation([...history, "availability w4 drain", "busy 599122"], {})).toBe(undefined);
+});
+
+test("runs no backup command of a deployer with the host mount that a rollback restores", async () => {
+  expect(await runSeed(1074, { hasStorage: true })).toBe(undefined);
 });

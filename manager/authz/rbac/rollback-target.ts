@@ -19,21 +19,24 @@ import type { ClusterViews } from "./visible-view.ts";
 /** Throws if the automatic rollback of this change would run the caller's commands or files with an admin's settings. */
 export function authorizeRollbackTarget(
   caller: Caller,
-  service: Service,
-  rows: ClusterViews & { readonly before: ServiceSpec },
+  { before, after }: { readonly before: Service; readonly after: Service },
+  rows: ClusterViews,
 ): void {
-  const target = findRestrictedTarget(caller, service, rows);
+  const target = findRestrictedTarget(caller, after, rows);
   if (target === undefined) return;
-  const { spec } = getRequestedService(service);
+  const { spec } = getRequestedService(after);
+  // The change may also have edited the target (see `applyBackupLabelEdit`), so only the earlier specs are trusted.
+  const { spec: replaced, previousSpec: earlier = replaced } = getRequestedService(before);
   // The new volumes are kept only if a task has run with them, which is not known yet.
   for (const keepsData of [false, true]) {
-    const restore = (requested: ServiceSpec): ServiceSpec => {
+    const restore = (to: ServiceSpec, requested: ServiceSpec): ServiceSpec => {
       const data = keepsData ? requested : undefined;
-      const current = { requested, data, working: [target], requestedSecrets: [], images: [], sharers: [] };
-      return keepSettings(rows.all, target, current).spec;
+      const current = { requested, data, working: [to], requestedSecrets: [], images: [], sharers: [] };
+      return keepSettings(rows.all, to, current).spec;
     };
-    const restored = restore(spec);
-    const isAuthorized = [target, restore(rows.before)].some((known) => runsSameCode(known, restored, rows.all));
+    const restored = restore(target, spec);
+    const trusted = [replaced, earlier, restore(earlier, replaced)];
+    const isAuthorized = trusted.some((known) => runsSameCode(known, restored, rows.all));
     if (isAuthorized || !hasFurtherSettings(caller, restored, spec, rows)) continue;
     throw permissionError(
       caller,

@@ -91,7 +91,7 @@ describe.each([
     start(compose("bind=/srv", "skein.backup.to=offsite", "skein.backup.command=admins"));
     deploy(ci, compose(held));
     const spec = compose(held, "skein.backup.to=offsite", "skein.backup.command=mine");
-    expect(() => deploy(ci, spec)).toThrow("a bind mount of /srv");
+    expect(() => deploy(ci, spec)).toThrow("could restore an admin's settings");
     expect(getServingService(getService()).spec.Labels["skein.backup.command"]).toBe("admins");
   });
 
@@ -138,10 +138,11 @@ describe("the automatic rollback to an admin's spec", () => {
 
   test.each([
     ["a capability", () => privileged(compose())],
+    ["backups of its own", () => privileged(compose("skein.backup.to=offsite"))],
     ["another stack's config", () => withContainer(compose(), createConfig(admin, "blog_start", "blog"))],
   ])("with %s cannot get a deployer's backup command, until the update has completed", (_, createSpec) => {
     start(createSpec());
-    update(ci, compose());
+    update(ci, compose("skein.backup.to=offsite"));
     script.run("work");
     expect(() => update(ci, compose(...backups))).toThrow(refusal);
     settle();

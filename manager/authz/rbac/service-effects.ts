@@ -36,7 +36,7 @@ export function authorizeServiceChange(caller: Caller, { before, after }: Servic
   const previous = before && getRequestedService(before).spec;
   requireOwnLabels(caller, "service", spec);
   authorizeSpecContents(caller, spec, { ...rows, before: previous });
-  if (previous !== undefined) authorizeRollbackTarget(caller, after, { ...rows, before: previous });
+  if (before !== undefined) authorizeRollbackTarget(caller, { before, after }, rows);
   // The labels take effect at once, also for the tasks that keep an older config.
   for (const config of listConfigs(all, after)) {
     if (config.TaskTemplate === spec.TaskTemplate) continue;
