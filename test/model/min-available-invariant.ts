@@ -31,7 +31,8 @@ export function checkMinAvailable(state: State, changes: readonly AppliedChange[
 }
 
 /** The replicas that an update adds do not start until the backups before its new image have ended. */
-export function getGuardedSpec(state: State, { id, spec }: Service, stopped: Task): Service["spec"] {
+export function getGuardedSpec(state: State, service: Service, stopped: Task): Service["spec"] {
+  const { id, spec } = service;
   const isWaiting = [...state.unfinishedBackupRuns()].some(
     (run) => run.service?.id === id && run.precedes?.kind === "update",
   );
@@ -41,7 +42,7 @@ export function getGuardedSpec(state: State, { id, spec }: Service, stopped: Tas
       .filter(isReplica)
       .map(({ slot }) => slot),
   );
-  return stopped.wasHeld === true && isWaiting && size < (spec.Mode.Replicated?.Replicas ?? 0)
+  return findSlotLock(service, stopped.slot) !== undefined && isWaiting && size < (spec.Mode.Replicated?.Replicas ?? 0)
     ? { ...spec, Mode: { Replicated: { Replicas: size } } }
     : spec;
 }
