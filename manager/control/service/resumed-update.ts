@@ -1,5 +1,6 @@
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getRequestedService } from "../../../model/release/hold.ts";
+import { isSameImage } from "../../../model/service/same-image.ts";
 import { isUpdatePaused } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Context } from "../context.ts";
@@ -13,8 +14,10 @@ export function notifyResumedUpdates(draft: Draft, context: Context): void {
     if (table !== "service" || after === undefined || after.removedAt !== undefined) continue;
     const before = draft.before("service", after.id);
     if (before === undefined || !isUpdatePaused(before) || isUpdatePaused(after) || isStopped(after.spec)) continue;
-    const [from, to] = [before, after].map((row) => getRequestedService(row).spec.TaskTemplate.ContainerSpec.Image);
-    if (from !== to) continue;
+    const [from = "", to = ""] = [before, after].map(
+      (row) => getRequestedService(row).spec.TaskTemplate.ContainerSpec.Image,
+    );
+    if (!isSameImage(from, to)) continue;
     for (const feature of context.features) feature.onServiceUpdate?.(draft, getRequestedService(before), context);
   }
 }
